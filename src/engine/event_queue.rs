@@ -161,6 +161,13 @@ impl<E: Copy> Queue<E> {
         }
     }
 
+    /// Whether another event is due at `now`, the time of the event that was removed last.
+    #[inline(always)]
+    pub fn has_more_at(&self, now: Time) -> bool {
+        self.cursor < self.order.len() && self.next_opened_time() == now.nanos()
+            || self.scheduled_late.peek().is_some_and(|late| late.entry.time == now.nanos())
+    }
+
     /// Whether no event is waiting.
     pub fn is_empty(&self) -> bool {
         self.cursor == self.order.len() && self.scheduled_late.is_empty() && self.earliest_slot().is_none()

@@ -24,4 +24,4 @@ pub mod time;
 pub mod traits;
 
 /// Increases with every change that can change results. The changelog describes these changes under "Numbers changed".
-pub const ENGINE_REVISION: u32 = 4;
+pub const ENGINE_REVISION: u32 = 5;

@@ -94,8 +94,6 @@ pub struct FailureDetector<D: Detector> {
     pub notifications: Vec<Notification>,
     /// Whether the topology reacts to opinions, so that observers must be notified of them.
     notifies_observers: bool,
-    /// How many events of the run are checks of this detector.
-    pub(super) checks: u64,
     /// Compares the opinions with the truth.
     pub scorer: Scorer,
 }
@@ -174,7 +172,6 @@ impl<D: Detector> FailureDetector<D> {
                 .map(|limit| Box::new(DeclarationQueues::new(limit, cluster.nodes()))),
             notifications: Vec::new(),
             notifies_observers: properties.reacts_to_verdicts,
-            checks: 0,
             scorer,
         }
     }

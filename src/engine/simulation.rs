@@ -1,8 +1,7 @@
 //! The event loop: takes the next event and lets one node act.
 //!
-//! Several events can happen at the same time. Faults start and end first. Then the periodic timers expire
-//! that started with the run, in the order of their nodes. All other events follow in the order in which they
-//! were scheduled.
+//! Several events can happen at the same time. Faults start and end first, and then periodic timers expire. Observers
+//! check their deadlines next, in the order of the nodes. Messages arrive after that: see `simultaneous`.
 //!
 //! The loop is compiled once for each combination of topology and detector. Events are passed by value, and
 //! nothing is allocated for them.
@@ -12,6 +11,7 @@ mod faults;
 mod messages;
 mod node_context;
 mod paused_nodes;
+mod simultaneous;
 mod state;
 mod tcp_messages;
 
@@ -314,16 +314,15 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
                 }
             }
             ScheduledEvent::PeriodicTimer(number) => self.periodic_timer_expired(number),
+            // A paused observer makes up for its checks when it resumes.
             ScheduledEvent::CheckDeadline(detector_id, indices) => {
-                self.state.detectors[detector_id.index()].checks += 1;
-                if !self.state.delay_if_paused(indices.observer, event) {
+                if !self.state.is_paused(indices.observer) {
                     self.state.check_deadline(detector_id, indices);
                     self.notify_observers();
                 }
             }
             ScheduledEvent::CheckTable(detector_id, observer) => {
-                self.state.detectors[detector_id.index()].checks += 1;
-                if !self.state.delay_if_paused(observer, event) {
+                if !self.state.is_paused(observer) {
                     self.state.check_table(detector_id, observer);
                     self.notify_observers();
                 }
@@ -337,7 +336,6 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
     #[cold]
     fn declare_deaths(&mut self, detector_id: DetectorId, observer: NodeIndex) {
         let state = &mut self.state;
-        state.detectors[detector_id.index()].checks += 1;
         if !state.delay_if_paused(observer, ScheduledEvent::DeclareDeaths(detector_id, observer)) {
             state.detectors[detector_id.index()].declare_deaths(&state.node_order, observer, state.now);
             self.notify_observers();
@@ -494,14 +492,11 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
         let observers_by_node: Vec<Vec<NodeId>> =
             crashed_nodes.into_iter().map(|node| state.observers_of(node)).collect();
         let SimulationState { detectors, traffic, events, run, .. } = state;
-        // A detector that runs alone would cause its own checks and all events that are not checks.
-        let shared_events = events - detectors.iter().map(|detector| detector.checks).sum::<u64>();
         let result = |detector: FailureDetector<D>| {
             let event_log = detector.event_log.map_or_else(RecordedEvents::default, |log| log.finish());
             let outcome = detector.scorer.finish(run.end, &observers_by_node);
             let mut digest = outcome.digest;
             traffic.add_to(&mut digest);
-            let events = shared_events + detector.checks;
             RunResult { outcome, traffic: traffic.clone(), events, event_log, digest }
         };
         detectors.into_iter().map(result).collect()

@@ -20,8 +20,6 @@ pub struct RunRecord {
     pub counted_s: f64,
     /// The number of nodes of all roles.
     pub nodes: f64,
-    /// The number of simulated events.
-    pub events: u64,
     /// Which events are possible in this scenario.
     pub possible: PossibleEvents,
     /// A hash of all results.
@@ -50,9 +48,9 @@ impl RunRecord {
         nodes: u32,
         possible: PossibleEvents,
     ) -> RunRecord {
-        let RunResult { outcome, traffic, events, digest, .. } = outcome;
+        let RunResult { outcome, traffic, digest, .. } = outcome;
         let (counted_s, nodes) = (measured.seconds(), f64::from(nodes));
-        RunRecord { replication, outcome, traffic, counted_s, nodes, events, possible, digest }
+        RunRecord { replication, outcome, traffic, counted_s, nodes, possible, digest }
     }
 
     /// Crashes that were declared for the cluster.

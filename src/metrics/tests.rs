@@ -21,7 +21,6 @@ fn quiet_run() -> RunRecord {
         traffic: MessageCounts::new(&["heartbeat"], 0),
         counted_s: 100.0,
         nodes: 4.0,
-        events: 0,
         possible: PossibleEvents::default(),
         digest: Digest::default(),
     }

@@ -22,7 +22,11 @@ impl<D: Detector> FailureDetector<D> {
         let opinion = subject.opinion;
         let deadline = Self::deadline(&self.policy, &self.adjustments, pair, slot, &subject.history);
         let is_closed = opinion == Opinion::Trusted && self.adjustments.is_closed(pair, subject.newest_sent);
-        let is_due = opinion == Opinion::Suspected || now > deadline || is_closed;
+        let is_overdue = match self.policy.check {
+            CheckSchedule::Grid(_) => now >= self.first_check_after(pair.observer, deadline),
+            CheckSchedule::Timer | CheckSchedule::Scan { .. } => now > deadline,
+        };
+        let is_due = opinion == Opinion::Suspected || is_overdue || is_closed;
         if is_due
             && opinion != Opinion::Dead
             && let Some(until) = self.adjustments.guarded_until(pair.observer, now)
@@ -42,6 +46,42 @@ impl<D: Detector> FailureDetector<D> {
                 None
             }
         }
+    }
+
+    /// The subjects that an observer must check after a pause, in the order of their ids. If it has missed a scan,
+    /// that scan runs now and finds all deadlines that have passed, also in its table.
+    pub fn missed_checks(
+        &mut self,
+        node_order: &NodeOrder,
+        observer: NodeIndex,
+        paused_since: Time,
+        now: Time,
+    ) -> Vec<NodeIndex> {
+        let missed_scan = matches!(self.policy.check, CheckSchedule::Scan { .. })
+            && self.scan_at_or_after(observer, paused_since) <= now;
+        if missed_scan {
+            self.tables.check_now(observer, now);
+        }
+        let in_table = self.tables.untrusted_of(observer).to_vec().into_iter().map(|subject| (None, subject));
+        let in_slots =
+            self.watched_pairs.slots_of(node_order, observer).map(|(slot, subject)| (Some(slot), subject));
+        let mut due = Vec::new();
+        for (slot, subject) in in_slots.chain(in_table) {
+            let pair = IndexPair { observer, subject };
+            let watched = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
+            // A suspicion is confirmed by a timer, not by a scan.
+            let is_scanned = missed_scan && watched.is_watched && watched.opinion != Opinion::Suspected;
+            if is_scanned
+                && now > Self::deadline(&self.policy, &self.adjustments, pair, slot, &watched.history)
+            {
+                watched.next_check = now;
+            }
+            if watched.next_check <= now {
+                due.push(subject);
+            }
+        }
+        due.sort_by_key(|subject| node_order.node_at(*subject));
+        due
     }
 
     pub(super) fn suspect(

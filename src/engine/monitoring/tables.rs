@@ -62,6 +62,18 @@ impl<M> HeartbeatTables<M> {
         self.untrusted.get_mut(&(pair.observer, pair.subject)).expect("the subject is suspected or dead")
     }
 
+    /// The suspected and dead subjects of an observer.
+    pub(super) fn untrusted_of(&self, observer: NodeIndex) -> &[NodeIndex] {
+        self.tables.get(observer.as_usize()).map_or(&[], |table| &table.untrusted)
+    }
+
+    /// Makes the check of a table due.
+    pub(super) fn check_now(&mut self, observer: NodeIndex, now: Time) {
+        if let Some(table) = self.tables.get_mut(observer.as_usize()) {
+            table.next_check = now;
+        }
+    }
+
     /// Cancels all checks of an observer that crashed.
     pub(super) fn observer_crashed(&mut self, observer: NodeIndex) {
         if let Some(table) = self.tables.get_mut(observer.as_usize()) {

@@ -9,6 +9,7 @@ use super::state::SimulationState;
 use super::{EventOf, InFlight, ScheduledEvent, Simulation};
 use crate::engine::cluster::NodeId;
 use crate::engine::event_log::{ActiveFault, Event, MessageStep};
+use crate::engine::monitoring::IndexPair;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::node_state::NodeFlag;
 use crate::engine::periodic_timers::PeriodicTimer;
@@ -97,9 +98,9 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
         state.log(Event::FaultEnded(ActiveFault { id: fault_id, node, effect: effect.clone() }));
         match (effect, node.zip(node_index)) {
             (FaultEffect::Crash { .. }, Some((node, node_index))) => self.node_restarted(node, node_index),
-            (FaultEffect::Pause(_), _) => {
-                paused_node.into_iter().for_each(|paused_node| self.process_delayed_events(paused_node))
-            }
+            (FaultEffect::Pause(pause), Some((_, node_index))) => paused_node
+                .into_iter()
+                .for_each(|paused_node| self.resume(node_index, pause.scope, paused_node)),
             (FaultEffect::SlowProcessing(_), Some((_, node_index))) => {
                 state.end_slow_down(node_index, fault_id)
             }
@@ -131,24 +132,41 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
         self.notify_observers();
     }
 
-    fn process_delayed_events(&mut self, paused_node: PausedNode<EventOf<T>>) {
-        let is_urgent = |event: &EventOf<T>, resume_order| match resume_order {
-            ResumeOrder::TimersFirst => matches!(
-                event,
-                ScheduledEvent::CheckDeadline(..)
-                    | ScheduledEvent::CheckTable(..)
-                    | ScheduledEvent::DeclareDeaths(..)
-            ),
-            ResumeOrder::MessagesFirst => {
-                matches!(
-                    event,
-                    ScheduledEvent::Arrival { .. }
-                        | ScheduledEvent::ConnectionRefused(_)
-                        | ScheduledEvent::MessageHandled { .. }
-                )
+    /// A node handles what was due during its pause.
+    fn resume(&mut self, node_index: NodeIndex, scope: PauseScope, paused_node: PausedNode<EventOf<T>>) {
+        let PausedNode { since, resume_order, delayed_events, .. } = paused_node;
+        let (before_checks, mut after_checks): (Vec<_>, Vec<_>) =
+            delayed_events.into_iter().partition(|(_, event)| match event {
+                ScheduledEvent::Arrival { .. }
+                | ScheduledEvent::ConnectionRefused(_)
+                | ScheduledEvent::MessageHandled { .. } => resume_order == ResumeOrder::MessagesFirst,
+                _ => false,
+            });
+        self.handle_delayed_events(before_checks);
+        if scope == PauseScope::Process {
+            self.make_up_for_checks(node_index, since);
+        }
+        // Declarations belong to the checks.
+        after_checks.sort_by_key(|(_, event)| !matches!(event, ScheduledEvent::DeclareDeaths(..)));
+        self.handle_delayed_events(after_checks);
+    }
+
+    /// An observer runs the checks that it has missed while it was paused.
+    fn make_up_for_checks(&mut self, observer: NodeIndex, paused_since: Time) {
+        for number in 0..self.state.detectors.len() {
+            let SimulationState { detectors, node_order, now, .. } = &mut self.state;
+            let detector_id = detectors[number].id;
+            let subjects = detectors[number].missed_checks(node_order, observer, paused_since, *now);
+            self.handle_delayed_event(ScheduledEvent::CheckTable(detector_id, observer));
+            for subject in subjects {
+                let pair = IndexPair { observer, subject };
+                self.handle_delayed_event(ScheduledEvent::CheckDeadline(detector_id, pair));
             }
-        };
-        for (due_at, event) in paused_node.into_resume_order(is_urgent) {
+        }
+    }
+
+    fn handle_delayed_events(&mut self, events: Vec<(Time, EventOf<T>)>) {
+        for (due_at, event) in events {
             match event {
                 // It arrived at the host during the pause, so partitions no longer matter.
                 ScheduledEvent::Arrival { channel, in_flight } => {
@@ -161,13 +179,8 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
     }
 
     #[cold]
+    #[inline(never)]
     fn handle_delayed_event(&mut self, event: EventOf<T>) {
-        if let ScheduledEvent::CheckDeadline(detector_id, _)
-        | ScheduledEvent::CheckTable(detector_id, _)
-        | ScheduledEvent::DeclareDeaths(detector_id, _) = event
-        {
-            self.state.detectors[detector_id.index()].checks -= 1; // It was counted when it was delayed.
-        }
         self.handle_event(event);
     }
 

@@ -20,7 +20,7 @@ pub(super) struct PausedNode<E> {
     /// The pause faults that are active at the node, each with the size of its receive buffer.
     active_faults: Vec<(u64, u32)>,
     /// The events that wait, each with the time at which it was due.
-    delayed_events: Vec<(Time, E)>,
+    pub(super) delayed_events: Vec<(Time, E)>,
     /// How many of these events are messages.
     message_count: u32,
     /// Periodic timers that have expired during the pause, where only the first expiry counts.
@@ -105,19 +105,6 @@ impl<E> PausedNodes<E> {
     }
 }
 
-impl<E> PausedNode<E> {
-    /// The waiting events in the order in which they are handled when the process resumes: urgent ones first.
-    pub(super) fn into_resume_order(
-        self,
-        is_urgent: impl Fn(&E, ResumeOrder) -> bool,
-    ) -> impl Iterator<Item = (Time, E)> {
-        let resume_order = self.resume_order;
-        let comes_first = |(_, event): &(Time, E)| is_urgent(event, resume_order);
-        let (first, rest): (Vec<_>, Vec<_>) = self.delayed_events.into_iter().partition(comes_first);
-        first.into_iter().chain(rest)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -130,19 +117,19 @@ mod tests {
     }
 
     fn waiting(paused_node: PausedNode<char>) -> String {
-        paused_node.into_resume_order(|event, _| event.is_uppercase()).map(|(_, event)| event).collect()
+        paused_node.delayed_events.into_iter().map(|(_, event)| event).collect()
     }
 
     #[test]
-    fn a_process_resumes_when_all_pauses_have_ended_and_handles_urgent_events_first() {
+    fn a_process_resumes_when_all_pauses_have_ended() {
         let mut paused_nodes = PausedNodes::new();
         paused_nodes.pause(N0, 1, pause(9), Time::ZERO);
         paused_nodes.pause(N0, 2, pause(9), Time::ZERO);
-        for event in "abCdE".chars() {
+        for event in "abc".chars() {
             paused_nodes.delay(N0, event, Time::ZERO);
         }
         assert!(paused_nodes.resume(N0, 1).is_none() && paused_nodes.resume(N0, 7).is_none());
-        assert_eq!(paused_nodes.resume(N0, 2).map(waiting), Some("CEabd".to_owned()));
+        assert_eq!(paused_nodes.resume(N0, 2).map(waiting), Some("abc".to_owned()));
         assert!(paused_nodes.resume(N0, 2).is_none() && paused_nodes.is_empty());
     }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::node_context::NodeContext;
 use super::paused_nodes::PausedNodes;
+use super::simultaneous::SimultaneousEvents;
 use super::tcp_messages::TcpMessage;
 use super::{DeliveredOf, EventOf, InFlight, Run, ScheduledEvent};
 use crate::engine::cluster::NodeId;
@@ -33,6 +34,7 @@ pub(super) struct SimulationState<'a, T: Topology, D: Detector> {
     pub(super) run: &'a Run<'a>,
     pub(super) now: Time,
     pub(super) queue: Queue<EventOf<T>>,
+    pub(super) simultaneous: SimultaneousEvents<EventOf<T>>,
     pub(super) periodic_timers: PeriodicTimers<T::Timer>,
     pub(super) node_order: NodeOrder,
     pub(super) node_states: Vec<NodeState>,
@@ -112,6 +114,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
             run,
             now: Time::ZERO,
             queue: Queue::new(),
+            simultaneous: SimultaneousEvents::new(),
             periodic_timers: PeriodicTimers::new(),
             node_order: NodeOrder::new(cluster, |member| match properties.phase_interval {
                 Some(interval) => random_phase(member, interval, run.random_streams).nanos(),
@@ -191,11 +194,15 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         node_state.is_up().then(|| node_state.generation())
     }
 
+    #[inline]
+    pub(super) fn is_paused(&self, node_index: NodeIndex) -> bool {
+        !self.paused_processes.is_empty() && self.node_states[node_index.as_usize()].has(NodeFlag::Paused)
+    }
+
     /// If the process is paused, delays an event until it resumes and returns true.
     #[inline]
     pub(super) fn delay_if_paused(&mut self, node_index: NodeIndex, event: EventOf<T>) -> bool {
-        let is_paused = !self.paused_processes.is_empty()
-            && self.node_states[node_index.as_usize()].has(NodeFlag::Paused);
+        let is_paused = self.is_paused(node_index);
         if is_paused {
             self.paused_processes.delay(node_index, event, self.now);
         }
@@ -246,9 +253,22 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         NodeContext { me, node_index, sender: (me, node_index), channel: 0, sent_messages: 0, state: self }
     }
 
-    /// The next event in the queue, if it is due before `limit`.
+    /// The next event, if it is due before `limit`.
     #[inline(always)]
     pub(super) fn next_before(&mut self, limit: Time) -> Option<(Time, EventOf<T>)> {
+        if !self.simultaneous.is_empty() {
+            return self.next_simultaneous(self.now);
+        }
+        let (time, event) = self.pop_before(limit)?;
+        if self.queue.has_more_at(time) {
+            self.add_simultaneous(event);
+            return self.next_simultaneous(time);
+        }
+        Some((time, event))
+    }
+
+    #[inline(always)]
+    fn pop_before(&mut self, limit: Time) -> Option<(Time, EventOf<T>)> {
         let SimulationState { queue, detectors, node_order, prefetches, .. } = self;
         queue.pop_before(limit, |event| match *event {
             _ if !*prefetches => (),

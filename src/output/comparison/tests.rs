@@ -60,7 +60,6 @@ fn record(number: usize, run: &Run) -> RunRecord {
         traffic,
         counted_s: 100.0,
         nodes: 4.0,
-        events: 0,
         possible: PossibleEvents::default(),
         digest: Digest::default(),
     }

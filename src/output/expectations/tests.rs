@@ -23,7 +23,6 @@ fn quiet_run() -> RunRecord {
         traffic: MessageCounts::new(&["heartbeat"], 0),
         counted_s: HOUR as f64,
         nodes: 11.0,
-        events: 0,
         possible: PossibleEvents::default(),
         digest: Digest::default(),
     }

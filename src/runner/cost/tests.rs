@@ -2,8 +2,8 @@
 
 use super::*;
 use crate::config::{Document, FileLoader};
-use crate::engine::simulation::RunControl;
-use crate::runner::{Plan, run_together};
+use crate::engine::simulation::{RunControl, RunResult};
+use crate::runner::Plan;
 use crate::scenario::built_in;
 
 fn scenario(name: &str, text: &str, sets: &[&str]) -> Scenario {
@@ -14,6 +14,11 @@ fn scenario_with(loader: impl Into<FileLoader>, name: &str, text: &str, sets: &[
     let mut document = Document::parse(name, text).expect("it is TOML");
     sets.iter().for_each(|set| document.set(set).expect("it can be set"));
     Scenario::read(&document, loader).expect("it is valid")
+}
+
+fn simulate(scenario: &Scenario) -> RunResult {
+    let control = RunControl::default();
+    ScenarioRunner { scenario, by_second: false }.simulate(0, None, &control).expect("it is not stopped")
 }
 
 #[test]
@@ -35,8 +40,8 @@ fn the_estimate_matches_the_real_cost_for_all_built_in_scenarios() {
         }
         let simulation = ScenarioRunner { scenario: &scenario, by_second: false };
         let estimate = RunCost::of(&simulation);
-        let run = simulation.run(0, &RunControl::default()).expect("it is not stopped");
-        let messages = run.sent() as f64 / estimate.messages;
+        let run = simulate(&scenario);
+        let messages = run.traffic.sent.iter().sum::<u64>() as f64 / estimate.messages;
         let events = run.events as f64 / estimate.events;
         // Crashed nodes send nothing, and not every heartbeat needs a check. Unnecessary elections come on top.
         assert!((0.4..=1.02).contains(&messages), "{}: {messages} of the messages", built_in.name);
@@ -61,7 +66,7 @@ fn wrong_opinions_because_of_short_timeouts_in_gossip_are_estimated() {
         let text = format!("{text}\ntopology.{topology}\ndetector = {{ {detector} }}");
         let scenario = scenario("gossip", &text, &[]);
         let simulation = ScenarioRunner { scenario: &scenario, by_second: false };
-        let run = simulation.run(0, &RunControl::default()).expect("it is not stopped");
+        let run = simulate(&scenario);
         let ratio = run.events as f64 / RunCost::of(&simulation).events;
         assert!((0.5..2.0).contains(&ratio), "{topology}, {detector}: {ratio} of the estimated events");
     }
@@ -172,9 +177,8 @@ fn a_group_needs_the_traffic_once_and_each_detector() {
         all.memory_bytes > alone(&scenarios[0]).memory_bytes + 15.0 * 5000.0 * 40.0
             && all.memory_bytes < sum(|one| one.memory_bytes)
     );
-    let records = run_together(&scenarios.iter().collect::<Vec<_>>(), false, 0, &RunControl::default());
     let checks = |events: f64| events - 2.0 * all.messages;
-    let events = records.expect("it is not stopped").iter().map(|record| record.events as f64).sum::<f64>();
+    let events = scenarios.iter().map(|scenario| simulate(scenario).events as f64).sum::<f64>();
     let ratio = checks(events - 15.0 * 2.0 * all.messages) / checks(all.events);
     assert!((0.8..1.2).contains(&ratio), "{ratio} of the estimated deadline checks");
 }

@@ -55,7 +55,6 @@ fn run(crashes: &[u64], wrong_opinions: &[(u64, u64)]) -> RunRecord {
         traffic: MessageCounts::default(),
         counted_s: 1.0,
         nodes: 9.0,
-        events: 0,
         possible: Default::default(),
         digest: Default::default(),
     }

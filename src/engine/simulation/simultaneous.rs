@@ -1,0 +1,71 @@
+//! The order of events that are due at the same time.
+//!
+//! When a check was scheduled depends on earlier checks, which must not affect the results. So checks have a rank.
+//! Events without a rank follow in the order in which they were scheduled.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use super::state::SimulationState;
+use super::{EventOf, ScheduledEvent};
+use crate::engine::cluster::NodeId;
+use crate::engine::time::Time;
+use crate::engine::traits::{Detector, Topology};
+
+/// Events with a lower rank come first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    TableCheck { observer: NodeId },
+    Check { observer: NodeId, subject: NodeId },
+}
+
+/// Events that are due now and have left the queue.
+pub(super) struct SimultaneousEvents<E> {
+    /// By rank, and then in the order in which they were added.
+    ranked: BTreeMap<(Rank, u64), E>,
+    added: u64,
+    unranked: VecDeque<E>,
+}
+
+impl<E> SimultaneousEvents<E> {
+    pub(super) fn new() -> Self {
+        SimultaneousEvents { ranked: BTreeMap::new(), added: 0, unranked: VecDeque::new() }
+    }
+
+    #[inline]
+    pub(super) fn is_empty(&self) -> bool {
+        self.ranked.is_empty() && self.unranked.is_empty()
+    }
+}
+
+impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
+    /// Adds an event that is due at the same time as others.
+    #[inline(never)]
+    pub(super) fn add_simultaneous(&mut self, event: EventOf<T>) {
+        let Some(rank) = self.rank(&event) else { return self.simultaneous.unranked.push_back(event) };
+        self.simultaneous.added += 1;
+        self.simultaneous.ranked.insert((rank, self.simultaneous.added), event);
+    }
+
+    /// Removes the first of all events that are due `now`.
+    #[inline(never)]
+    pub(super) fn next_simultaneous(&mut self, now: Time) -> Option<(Time, EventOf<T>)> {
+        while self.queue.has_more_at(now) {
+            let (_, event) = self.queue.pop()?;
+            self.add_simultaneous(event);
+        }
+        let SimultaneousEvents { ranked, unranked, .. } = &mut self.simultaneous;
+        let event = if ranked.is_empty() { unranked.pop_front()? } else { ranked.pop_first()?.1 };
+        Some((now, event))
+    }
+
+    fn rank(&self, event: &EventOf<T>) -> Option<Rank> {
+        let id = |node_index| self.node_order.node_at(node_index);
+        match *event {
+            ScheduledEvent::CheckTable(_, observer) => Some(Rank::TableCheck { observer: id(observer) }),
+            ScheduledEvent::CheckDeadline(_, pair) => {
+                Some(Rank::Check { observer: id(pair.observer), subject: id(pair.subject) })
+            }
+            _ => None,
+        }
+    }
+}
