@@ -129,6 +129,9 @@ pub(super) struct ExperimentOptions {
     /// Stop after this time, such as 10m, and report the runs that are finished
     #[arg(long, value_name = "TIME", value_parser = parse_time)]
     pub(super) budget: Option<Span>,
+    /// Send every heartbeat through the event queue; slower, with the same results
+    #[arg(long)]
+    pub(super) no_fast_path: bool,
 }
 
 pub(super) fn parse_time(text: &str) -> Result<Span, String> {

@@ -98,7 +98,8 @@ impl<'a> Execution<'a> {
         journal: Journal,
         options: Option<&'a ExperimentOptions>,
     ) -> Execution<'a> {
-        let control = RunControl::default();
+        let no_fast_path = options.is_some_and(|options| options.no_fast_path);
+        let control = RunControl { no_fast_path, ..RunControl::default() };
         // Set up before any file is created, so that an interruption leaves nothing behind.
         stop_on_interrupt(&control);
         Execution {

@@ -20,7 +20,7 @@ pub(super) fn merge(arguments: &MergeArguments) -> Result<(), CliError> {
     let files = InputFiles::from_files(experiment.scenarios[0].files.clone());
     let plan = sweep::plan(&mut experiment, files)?;
     let (resources, output) = (Resources::default(), arguments.output.clone());
-    let options = ExperimentOptions { resources, output, resume: true, budget: None };
+    let options = ExperimentOptions { resources, output, resume: true, budget: None, no_fast_path: false };
     let mut execution = Execution::start(experiment, &options, std::slice::from_ref(&arguments.parts), None)?;
     // One file after the other, because a process can open only a limited number.
     for path in &paths {

@@ -168,7 +168,8 @@ impl Detector for Misses {
     }
 
     fn has_fixed_timeout(&self) -> bool {
-        self.count_by == Some(MissCounting::Elapsed)
+        // After a response that resets the count, no silence is too long.
+        self.count_by == Some(MissCounting::Elapsed) || self.on_success == Some(OnSuccess::Reset)
     }
 
     fn silent_since(&self, history: &History) -> Time {

@@ -14,6 +14,7 @@ mod declaration_policy;
 mod evidence;
 mod missing_messages;
 mod policy;
+mod quiet_pairs;
 mod rate_limit;
 mod recovery;
 mod tables;
@@ -35,6 +36,7 @@ pub use declaration_policy::{
 pub use missing_messages::DropReason;
 use missing_messages::MissingMessageLog;
 pub use policy::{AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, grid_at_or_after};
+pub use quiet_pairs::QuietPair;
 use rate_limit::DeclarationQueues;
 pub use rate_limit::{BYTES_PER_DECLARATION_QUEUE, BYTES_PER_QUEUED_DECLARATION};
 use recovery::{NOT_RECOVERING, Recovery};
@@ -238,9 +240,9 @@ impl<D: Detector> FailureDetector<D> {
         }
     }
 
-    /// Memory in bytes for all pairs.
-    pub fn bytes_of_pairs(&self) -> usize {
-        self.subjects.len() * Self::BYTES_PER_PAIR
+    /// How many pairs can be watched individually.
+    pub fn pair_count(&self) -> usize {
+        self.subjects.len()
     }
 
     /// Whether the simulation may have to handle notifications.

@@ -6,6 +6,7 @@ mod delivery;
 mod link_numbers;
 mod link_overrides;
 pub mod partitions;
+mod stable_link;
 mod tcp;
 
 use std::ops::Range;
@@ -15,6 +16,7 @@ use super::time::{Span, Time};
 use super::traits::Latency;
 use crate::config::{TableReader, default, required};
 pub use delivery::{NetworkState, SendAttempt};
+pub use stable_link::StableLink;
 pub use tcp::{SegmentId, Settled, TcpConnections};
 
 /// The configuration of the network, shared by all runs.
@@ -116,6 +118,11 @@ impl<'a> Network<'a> {
         }
     }
 
+    /// Whether links without an override are [`StableLink`]s.
+    pub fn is_stable(&self) -> bool {
+        self.channels.is_empty() && self.default_link.is_stable()
+    }
+
     /// How many channels each message is sent over.
     pub fn channel_count(&self) -> u8 {
         self.channels.len().max(1) as u8
@@ -130,7 +137,12 @@ impl<'a> LinkModel<'a> {
 
     /// Whether messages can only be delayed or lost independently.
     fn is_plain(&self) -> bool {
-        self.duplicate == 0.0 && self.bursts.is_none() && self.transport == Transport::Udp
+        self.is_stable() && self.transport == Transport::Udp
+    }
+
+    /// Whether a message arrives at most once, and independently of earlier ones that have arrived.
+    fn is_stable(&self) -> bool {
+        self.duplicate == 0.0 && self.bursts.is_none()
     }
 }
 

@@ -1,8 +1,6 @@
 //! The true state of a node, which protocols cannot see: whether it is up, and which faults affect it.
 
-use super::time::{Span, Time};
-
-/// The true state of one node. It holds everything that an event at the node needs, in half a cache line.
+/// The true state of one node.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct NodeState {
     /// Messages sent and received since the warm-up.
@@ -10,11 +8,6 @@ pub struct NodeState {
     /// The generation in the upper half, the flags in the lower half. The usual case "same generation and no
     /// flag set" is one comparison.
     generation_and_flags: u64,
-    /// The second that `messages_in_second` belongs to.
-    current_second: u32,
-    messages_in_second: u32,
-    /// Messages sent and received in the node's busiest second.
-    pub busiest_second: u32,
     /// How many crash faults are active at this node.
     active_crashes: u32,
 }
@@ -74,19 +67,6 @@ impl NodeState {
         !self.has(NodeFlag::Down)
     }
 
-    /// Counts a message that the node sent or received.
-    #[inline]
-    pub fn count_message(&mut self, now: Time) {
-        self.message_count += 1;
-        let second = (now.nanos() / Span::SECOND.nanos()) as u32;
-        if self.current_second != second {
-            self.current_second = second;
-            self.messages_in_second = 0;
-        }
-        self.messages_in_second += 1;
-        self.busiest_second = self.busiest_second.max(self.messages_in_second);
-    }
-
     /// A crash fault starts. Returns true if the node was up.
     pub fn crash(&mut self, refuses_connections: bool) -> bool {
         self.active_crashes += 1;
@@ -142,10 +122,5 @@ mod tests {
             node_state.restart() && node_state.is_unimpaired_in(1),
             "the host no longer refuses connections"
         );
-    }
-
-    #[test]
-    fn a_node_state_fills_half_a_cache_line() {
-        assert_eq!(size_of::<NodeState>(), 32);
     }
 }

@@ -2,7 +2,8 @@
 //!
 //! Most of them start with the run and share one interval. They are sorted by phase once, into a ring that is
 //! then walked round by round, without the event queue. The others, such as those of restarted nodes, are
-//! *separate* timers: the event queue holds the next expiry of each.
+//! *separate* timers: the event queue holds the next expiry of each. Where the fast path is possible, all timers
+//! are separate.
 
 use super::node_order::NodeIndex;
 use super::time::{Span, Time};
@@ -75,8 +76,8 @@ impl<T: Copy> PeriodicTimers<T> {
         }
     }
 
-    /// Memory needed per timer in the ring.
-    pub(super) const BYTES_PER_TIMER: usize = size_of::<RingTimer<T>>();
+    /// Memory needed per timer, at most.
+    pub(super) const BYTES_PER_TIMER: usize = size_of::<PeriodicTimer<T>>();
 
     /// Adds a timer that first expires at `first`. Returns its number if it is separate; the caller then puts
     /// it into the event queue.

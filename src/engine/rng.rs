@@ -6,6 +6,8 @@
 
 use std::convert::Infallible;
 
+use super::time::Time;
+
 /// What random numbers are used for. Each purpose has its own streams.
 ///
 /// The values affect all results: add new ones at the end and never change existing ones.
@@ -58,6 +60,13 @@ pub struct RandomSource {
     key: u64,
 }
 
+/// The streams of one entity whose index is a time.
+#[derive(Clone, Copy, Debug)]
+pub struct RandomByTime {
+    entity_key: u64,
+    index_bits: u64,
+}
+
 /// One stream of random numbers. Implements the traits of `rand`, so that `rand_distr` can use it.
 #[derive(Clone, Copy, Debug)]
 pub struct Random {
@@ -80,8 +89,21 @@ impl RandomSource {
     /// The stream of an entity and an index.
     #[inline]
     pub fn at(self, entity: u64, index: u64) -> Random {
-        let entity = mix(self.key ^ entity.wrapping_mul(STEP));
-        Random { state: mix(entity ^ index.wrapping_mul(STEP)) }
+        self.by_time(entity, index).at(Time::ZERO)
+    }
+
+    /// The streams of an entity. Their index is a time, combined with `index_bits` by exclusive or.
+    #[inline]
+    pub fn by_time(self, entity: u64, index_bits: u64) -> RandomByTime {
+        RandomByTime { entity_key: mix(self.key ^ entity.wrapping_mul(STEP)), index_bits }
+    }
+}
+
+impl RandomByTime {
+    /// The stream for this time.
+    #[inline]
+    pub fn at(self, time: Time) -> Random {
+        Random { state: mix(self.entity_key ^ (time.nanos() ^ self.index_bits).wrapping_mul(STEP)) }
     }
 }
 
@@ -119,6 +141,7 @@ impl rand::TryRng for Random {
         Ok((self.bits() >> 32) as u32)
     }
 
+    #[inline]
     fn try_next_u64(&mut self) -> Result<u64, Infallible> {
         Ok(self.bits())
     }

@@ -3,10 +3,13 @@
 //! Several events can happen at the same time. Faults start and end first, and then periodic timers expire. Observers
 //! check their deadlines next, in the order of the nodes. Messages arrive after that: see `simultaneous`.
 //!
+//! Most heartbeats change nothing. `fast_path` counts them without events.
+//!
 //! The loop is compiled once for each combination of topology and detector. Events are passed by value, and
 //! nothing is allocated for them.
 
 mod connection_close;
+mod fast_path;
 mod faults;
 mod messages;
 mod node_context;
@@ -34,6 +37,7 @@ use super::rng::RandomStreams;
 use super::time::{Span, Time};
 use super::traits::{Detector, FaultEvent, Properties, Topology};
 use connection_close::ConnectionClose;
+use fast_path::FastPath;
 use node_context::NodeContext;
 use paused_nodes::TimerPosition;
 use state::SimulationState;
@@ -74,15 +78,17 @@ pub struct RunResult {
     pub outcome: Outcome,
     /// How many messages were sent, delivered and lost.
     pub traffic: MessageCounts,
-    /// How many events the loop has handled.
+    /// How many events the loop has handled, including `counted_messages`.
     pub events: u64,
+    /// How many messages the fast path has counted.
+    pub counted_messages: u64,
     /// The recorded events.
     pub event_log: RecordedEvents,
     /// A hash of all results except the recorded events.
     pub digest: Digest,
 }
 
-/// Shows the progress of runs, and can stop them. Clones share everything except [`work`](RunControl::work).
+/// Shows the progress of runs, and can stop them. Clones share the counters and `stop`.
 #[derive(Clone, Debug, Default)]
 pub struct RunControl {
     /// How many events all runs have handled so far.
@@ -95,6 +101,8 @@ pub struct RunControl {
     pub work: u64,
     /// Set this to stop all runs.
     pub stop: Arc<AtomicBool>,
+    /// Sends every message through the event queue. This is slower, and gives the same results.
+    pub no_fast_path: bool,
 }
 
 /// After this many events, a run reports its progress and checks whether it must stop.
@@ -131,7 +139,8 @@ pub fn simulate<T: Topology, D: Detector>(
     let detector = |(id, settings)| failure_detector(run, &properties, DetectorId(id), settings);
     let mut detectors: Vec<FailureDetector<D>> = (0..).zip(settings).map(detector).collect();
     detectors[0].event_log = run.event_filter.clone().map(|filter| Box::new(EventLog::new(filter)));
-    let mut simulation = Simulation::new(topology, properties, run, detectors);
+    let state = SimulationState::new(topology, properties, run, detectors, !control.no_fast_path);
+    let mut simulation = Simulation::start(state);
     simulation.run(control).then(|| simulation.finish())
 }
 
@@ -155,6 +164,7 @@ pub fn footprint<T: Topology, D: Detector>(detector: &D) -> Footprint {
     Footprint {
         node: size_of::<NodeState>()
             + size_of::<T::Node>()
+            + FastPath::BYTES_PER_NODE
             + NodeOrder::BYTES_PER_NODE
             + Scorer::BYTES_PER_NODE,
         pair: FailureDetector::<D>::BYTES_PER_PAIR,
@@ -242,13 +252,8 @@ struct Simulation<'a, T: Topology, D: Detector> {
 }
 
 impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
-    fn new(
-        topology: &'a T,
-        properties: Properties,
-        run: &'a Run<'a>,
-        detectors: Vec<FailureDetector<D>>,
-    ) -> Self {
-        let mut state = SimulationState::new(topology, properties, run, detectors);
+    fn start(mut state: SimulationState<'a, T, D>) -> Self {
+        let SimulationState { topology, run, .. } = state;
         let nodes = (0..run.cluster.nodes())
             .map(|node_index| state.start_node(topology, NodeIndex(node_index)))
             .collect();
@@ -268,7 +273,9 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
             // An event in the queue must wait if a fault or a periodic timer is due at the same time.
             if let Some((now, event)) = self.state.next_before(next_time) {
                 self.state.advance(now);
-                self.handle_event(event);
+                if !self.try_fast_path(&event) {
+                    self.handle_event(event);
+                }
             } else if next_time > self.state.run.end {
                 reported.update(self.state.events, 1.0, control);
                 return true;
@@ -281,8 +288,7 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
                 self.ring_timer_expired(node_index, timer);
             }
             if self.state.events - reported.events >= EVENTS_BETWEEN_REPORTS {
-                let share = self.state.now.seconds() / self.state.run.end.seconds();
-                reported.update(self.state.events, share, control);
+                reported.update(self.state.events, self.state.share_done(), control);
                 if control.stop.load(Ordering::Relaxed) {
                     return false;
                 }
@@ -411,7 +417,7 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
 
     #[inline]
     fn message_arrived(&mut self, channel: u8, in_flight: InFlight<T::Message>) {
-        if self.state.node_states[in_flight.to.as_usize()].is_unimpaired() && self.state.is_fast_path {
+        if self.state.node_states[in_flight.to.as_usize()].is_unimpaired() && self.state.delivers_directly {
             self.process_message(channel, in_flight);
         } else {
             self.message_arrived_with_faults(channel, in_flight);
@@ -424,7 +430,7 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
         let state = &mut self.state;
         let InFlight { sent: PackedTime(sent), from, to, message } = in_flight;
         if state.now >= state.run.count_from {
-            state.node_states[to.as_usize()].count_message(state.now);
+            state.count_load(to, &[state.now], 1);
             state.traffic.delivered[T::message_kind(&message)] += 1;
         }
         let payload_id = T::payload_of(&message);
@@ -484,9 +490,9 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
             let traffic = &mut state.traffic;
             traffic.handled_messages += node_state.message_count;
             traffic.busiest_node_messages = traffic.busiest_node_messages.max(node_state.message_count);
-            traffic.busiest_second_messages =
-                traffic.busiest_second_messages.max(u64::from(node_state.busiest_second));
         }
+        state.traffic.busiest_second_messages = u64::from(state.peak_load.peak);
+        let counted_messages = state.counted_messages();
         state.sum_wait_times();
         let crashed_nodes = state.detectors[0].scorer.open_crashes();
         let observers_by_node: Vec<Vec<NodeId>> =
@@ -497,7 +503,7 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
             let outcome = detector.scorer.finish(run.end, &observers_by_node);
             let mut digest = outcome.digest;
             traffic.add_to(&mut digest);
-            RunResult { outcome, traffic: traffic.clone(), events, event_log, digest }
+            RunResult { outcome, traffic: traffic.clone(), events, counted_messages, event_log, digest }
         };
         detectors.into_iter().map(result).collect()
     }

@@ -37,6 +37,12 @@ impl Time {
         self.since_start().seconds()
     }
 
+    /// The number of the second that this time is in.
+    #[inline]
+    pub const fn second(self) -> u64 {
+        self.0 / Span::SECOND.0
+    }
+
     /// The duration from the start to this time.
     pub const fn since_start(self) -> Span {
         Span(self.0)
@@ -87,8 +93,8 @@ impl Span {
     /// return longer samples.
     pub fn from_seconds(seconds: f64) -> Span {
         let nanos = seconds * 1e9 + 0.5;
-        // The cast turns negative numbers and NaN into 0.
-        Span((nanos as u64).min(Self::LONGEST.0))
+        // Converting to a signed integer is faster. It turns NaN into 0.
+        Span((nanos as i64).clamp(0, Self::LONGEST.0 as i64) as u64)
     }
 
     /// The duration in nanoseconds.

@@ -8,6 +8,7 @@
 use std::fmt::Debug;
 
 use super::cluster::{Cluster, NodeId};
+use super::exchange::{ClusterView, Exchange, Rounds};
 pub use super::fault_effect::{
     BlockedDirection, Degradation, DegradedLinks, FaultEffect, FaultEvent, FaultTarget, NetworkPartition,
     PauseEffect, PauseScope, ResumeOrder,
@@ -18,7 +19,7 @@ pub use super::outcome::ElectionRole;
 pub use super::payloads::PayloadId;
 pub use super::periodic_timers::MissedTimers;
 pub use super::receive_queue::Capacity;
-use super::rng::{Random, RandomPurpose, RandomStreams};
+use super::rng::{Random, RandomByTime, RandomPurpose, RandomStreams};
 use super::time::{Span, Time};
 
 // ---------------------------------------------------------------------------------------------------------
@@ -111,6 +112,33 @@ pub trait Topology: Sync {
     fn sends_on_timer(&self, _timer: &Self::Timer) -> bool {
         true
     }
+
+    // The fast path, which is optional. It needs [`Properties::has_exchanges`].
+
+    /// Describes what `on_timer` and `on_message` will do for this timer in each round, and adds the receivers in the
+    /// order of sending. `None` if anything else can happen.
+    fn exchange(
+        &self,
+        _view: &ClusterView<'_, Self::Node>,
+        _timer: Self::Timer,
+        _receivers: &mut Vec<NodeId>,
+    ) -> Option<Exchange> {
+        None
+    }
+
+    /// Rounds of this timer were counted. Returns the timer for the next round, which is `due` then.
+    fn postpone(&self, _node: &mut Self::Node, timer: Self::Timer, _due: Time) -> Self::Timer {
+        timer
+    }
+
+    /// Rounds with a [`protocol_timeout`](Exchange::protocol_timeout) were counted. Called for each of their nodes.
+    fn on_rounds_counted(&self, _node: &mut Self::Node, _context: &mut impl Context<Self>, _rounds: &Rounds) {
+    }
+
+    /// Orders the timers of a node that expire at the same time. The timer of an exchange needs a rank of its own.
+    fn timer_rank(_timer: &Self::Timer) -> u64 {
+        0
+    }
 }
 
 /// What the engine must know about a topology before the run. The defaults describe members that send heartbeats.
@@ -137,6 +165,8 @@ pub struct Properties {
     /// Whether heartbeats are one-way messages from the subject to its observer. Only these can use several network
     /// channels at once.
     pub supports_channels: bool,
+    /// Whether [`Topology::exchange`] describes the heartbeats.
+    pub has_exchanges: bool,
     /// Whether members elect a leader.
     pub elects_leader: bool,
     /// How fast the nodes that are not members handle messages; `None` if that takes no time.
@@ -310,6 +340,11 @@ pub struct FaultContext {
 pub trait Latency: Debug + Send + Sync {
     /// A random latency.
     fn sample(&self, random: &mut Random) -> Span;
+    /// Adds to each time the latency that `sample` gives for `random.at(time)`. To be faster, it may add more, as long
+    /// as the sum stays in the same second.
+    fn add_roughly(&self, random: RandomByTime, times: &mut [Time]) {
+        times.iter_mut().for_each(|time| *time += self.sample(&mut random.at(*time)));
+    }
     /// The probability that the latency is at most `seconds`.
     fn cdf(&self, seconds: f64) -> f64;
     /// The probability that the latency is longer than `seconds`. The default is exact only down to 10⁻¹⁶, so

@@ -5,8 +5,8 @@ use std::fmt;
 use super::constant::Constant;
 use super::{DelayDistribution, DistributionKind};
 use crate::config::{FileLoader, TableReader, default, optional};
-use crate::engine::rng::Random;
-use crate::engine::time::Span;
+use crate::engine::rng::{Random, RandomByTime};
+use crate::engine::time::{Span, Time};
 use crate::engine::traits::Latency;
 
 // `floor` is the time that no message can avoid, such as the speed of light in the fibre. `cap` is where something gives
@@ -72,6 +72,19 @@ impl Latency for LatencyDistribution {
     #[inline]
     fn sample(&self, stream: &mut Random) -> Span {
         (self.floor + self.distribution.draw(stream)).min(self.cap.unwrap_or(Span::LONGEST))
+    }
+
+    fn add_roughly(&self, random: RandomByTime, times: &mut [Time]) {
+        match &self.distribution {
+            DistributionKind::Constant(_) => {
+                let latency = self.sample(&mut random.at(Time::ZERO));
+                times.iter_mut().for_each(|time| *time += latency);
+            }
+            DistributionKind::LogNormal(log_normal) if self.floor == Span::ZERO && self.cap.is_none() => {
+                log_normal.add_roughly(random, times);
+            }
+            _ => times.iter_mut().for_each(|time| *time += self.sample(&mut random.at(*time))),
+        }
     }
 
     fn cdf(&self, seconds: f64) -> f64 {

@@ -14,8 +14,8 @@ use rand_distr::{Distribution, StandardNormal};
 
 use super::{DelayDistribution, capped_share};
 use crate::config::{TableReader, optional};
-use crate::engine::rng::Random;
-use crate::engine::time::Span;
+use crate::engine::rng::{Random, RandomByTime};
+use crate::engine::time::{Span, Time};
 use crate::statistics::special::{normal_cdf, normal_quantile};
 
 crate::table! {
@@ -64,6 +64,27 @@ fn with_moments(mean: Span, deviation: Span) -> (f64, f64) {
 }
 
 impl LogNormal {
+    /// The latency that is `z` standard deviations above the median.
+    #[inline]
+    fn latency_at(&self, z: f64) -> Span {
+        let (mu, sigma) = self.binary;
+        Span::from_seconds(libm::exp2(mu + sigma * z))
+    }
+
+    /// Implements [`Latency::add_roughly`](crate::engine::traits::Latency::add_roughly). It adds the same upper bound
+    /// for 98 % of the latencies, which saves the exponential function.
+    pub(super) fn add_roughly(&self, random: RandomByTime, times: &mut [Time]) {
+        const USUAL_Z: f64 = 2.05;
+        const ROUNDING_MARGIN: f64 = 0.001;
+        let bound = self.latency_at(USUAL_Z + ROUNDING_MARGIN);
+        let latest_in_second = Span::SECOND.nanos().saturating_sub(bound.nanos());
+        for time in times {
+            let z: f64 = StandardNormal.sample(&mut random.at(*time));
+            let is_usual = z < USUAL_Z && time.nanos() % Span::SECOND.nanos() < latest_in_second;
+            *time += if is_usual { bound } else { self.latency_at(z) };
+        }
+    }
+
     fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
         let (_, spread) = self.logarithm;
         let help = "for a constant latency write kind = \"constant\"";
@@ -88,9 +109,7 @@ impl LogNormal {
 impl DelayDistribution for LogNormal {
     #[inline]
     fn draw(&self, stream: &mut Random) -> Span {
-        let z: f64 = StandardNormal.sample(stream);
-        let (mu, sigma) = self.binary;
-        Span::from_seconds(libm::exp2(mu + sigma * z))
+        self.latency_at(StandardNormal.sample(stream))
     }
 
     fn cdf(&self, seconds: f64) -> f64 {

@@ -22,8 +22,10 @@ pub(super) use detector::DetectorCost;
 pub struct RunCost {
     /// Messages of one run without packet loss and crashes.
     pub messages: f64,
-    /// Events of one run.
+    /// Events of one run without the fast path.
     pub events: f64,
+    /// The share of the time for these events that the fast path saves.
+    pub fast_path_saving: f64,
     /// The time that the detectors need for more than the events.
     pub detector_seconds: f64,
     /// Bytes of message payload that are read in one run.
@@ -89,6 +91,7 @@ impl RunCost {
             events: heartbeats * (cost.events + cost.messages * (copies.arriving - 1.0))
                 + detector_cost.deadline_checks
                 + fault_changes,
+            fast_path_saving: fast_path_saving(scenario, cost.messages),
             detector_seconds: detector_cost.seconds,
             payload_bytes: heartbeat_messages * copies.arriving * cost.payload_bytes,
             memory_bytes,
@@ -124,7 +127,7 @@ impl RunCost {
     /// A rough estimate of the time that `replications` runs take on `threads` cores.
     pub fn seconds(&self, replications: u32, threads: usize) -> f64 {
         let rounds = f64::from(replications.div_ceil(threads.max(1) as u32));
-        let events = self.events / EVENTS_PER_S;
+        let events = self.events * (1.0 - self.fast_path_saving) / EVENTS_PER_S;
         (events + self.payload_bytes / PAYLOAD_BYTES_PER_S + self.detector_seconds) * rounds
     }
 
@@ -157,6 +160,17 @@ impl RunCost {
             )
         })
     }
+}
+
+/// The share of time that the fast path saves. Each lost message sends a round through the event queue.
+fn fast_path_saving(scenario: &Scenario, messages_per_round: f64) -> f64 {
+    const WITHOUT_LOSS: f64 = 0.8;
+    /// What an interruption of the fast path costs, in rounds of the event queue.
+    const COST_OF_LOSS: f64 = 5.0;
+    if !scenario.topology_properties().has_exchanges || !scenario.network.to_network().is_stable() {
+        return 0.0;
+    }
+    (WITHOUT_LOSS - COST_OF_LOSS * scenario.network.default.loss * messages_per_round).max(0.0)
 }
 
 /// The expected number of state changes that faults cause.
@@ -215,10 +229,10 @@ impl MessageCopies<'_> {
     }
 }
 
-/// The mean latency, where a message travels until the end of the run at most. Computed from 1000 quantiles, because
+/// The mean latency, where a message travels until the end of the run at most. Computed from 20 quantiles, because
 /// the mean of a distribution can be infinite.
 fn mean_latency_within(latency: &LatencyDistribution, duration: Span) -> f64 {
-    const SHARES: u32 = 1000;
+    const SHARES: u32 = 20;
     let longest = duration.seconds();
     let share = |number| (f64::from(number) + 0.5) / f64::from(SHARES);
     let delay = |number| latency.quantile(share(number)).min(longest);

@@ -13,8 +13,10 @@ impl Scenario {
     pub fn steady_heartbeats(&self) -> SteadyHeartbeats {
         let delivery = &self.network.default;
         let HeartbeatTiming { interval, probe_timeout, .. } = self.heartbeat_timing();
-        let (delay, deviation, loss) =
-            (delivery.latency.mean(), standard_deviation(&delivery.latency), delivery.mean_loss());
+        let (delay, loss) = (delivery.latency.mean(), delivery.mean_loss());
+        // It takes long to calculate, and only detectors that learn need it.
+        let learns = self.detector.kind.implementation().learns();
+        let deviation = if learns { standard_deviation(&delivery.latency) } else { f64::INFINITY };
         match probe_timeout {
             None => SteadyHeartbeats { interval, mean_delay: delay, delay_deviation: deviation, loss },
             Some(_) => SteadyHeartbeats {
@@ -103,7 +105,7 @@ mod tests {
             );
             let document = Document::parse("test", &text).expect("it is TOML");
             let scenario = Scenario::read(&document, FileLoader::default()).expect("it is valid");
-            let found = scenario.steady_heartbeats().delay_deviation;
+            let found = super::standard_deviation(&scenario.network.default.latency);
             assert!(
                 found == expected || (found - expected).abs() < 1e-3 * expected,
                 "{distribution}: {found}, not {expected}"

@@ -19,6 +19,7 @@ use super::{
 };
 use crate::config::{TableReader, default, keys_of, optional};
 use crate::engine::cluster::{Cluster, NodeId, NodeRole};
+use crate::engine::exchange::{ClusterView, Exchange};
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{
     Authority, Capacity, Context, ObserverGroup, Opinion, PayloadId, Properties, Topology, Watches,
@@ -182,6 +183,7 @@ impl Topology for Hierarchical {
             authority: Authority::Protocol,
             reacts_to_verdicts: true,
             relays_opinions: true,
+            has_exchanges: self.failover.is_none() && self.capacity.is_none(),
             capacity: self.capacity,
             ..self.heartbeat_schedule.properties()
         }
@@ -326,6 +328,21 @@ impl Topology for Hierarchical {
         if let Node::Coordinator(coordinator) = node {
             coordinator.on_verdict(self, context, member, opinion);
         }
+    }
+
+    fn exchange(
+        &self,
+        view: &ClusterView<'_, Node>,
+        timer: Timer,
+        receivers: &mut Vec<NodeId>,
+    ) -> Option<Exchange> {
+        let (Timer::Periodic(due_time), Node::Member(member)) = (timer, view.state) else { return None };
+        receivers.push(member.active_node?);
+        Some(self.heartbeat_schedule.exchange(view.me, due_time))
+    }
+
+    fn postpone(&self, _: &mut Node, _: Timer, due: Time) -> Timer {
+        Timer::Periodic(DueTime(due))
     }
 }
 

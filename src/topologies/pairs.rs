@@ -5,6 +5,7 @@ use super::{
     TrafficPattern, WaitsFor,
 };
 use crate::engine::cluster::{Cluster, NodeId};
+use crate::engine::exchange::{ClusterView, Exchange};
 use crate::engine::time::Time;
 use crate::engine::traits::{Context, Properties, Topology, Watches};
 
@@ -16,10 +17,10 @@ crate::table! {
     }
 }
 
-/// The partner of this node, unless it is the last of an odd number.
-fn partner(context: &impl Context<Pairs>) -> Option<NodeId> {
-    let partner = NodeId(context.me().0 ^ 1);
-    context.cluster().is_member(partner).then_some(partner)
+/// The partner of a node, unless it is the last of an odd number.
+fn partner(node: NodeId, cluster: Cluster) -> Option<NodeId> {
+    let partner = NodeId(node.0 ^ 1);
+    cluster.is_member(partner).then_some(partner)
 }
 
 impl Topology for Pairs {
@@ -29,12 +30,12 @@ impl Topology for Pairs {
     type PayloadItem = ();
 
     fn properties(&self, _: Cluster) -> Properties {
-        Properties { watches: Watches::Some(1), ..self.heartbeat_schedule.properties() }
+        Properties { watches: Watches::Some(1), has_exchanges: true, ..self.heartbeat_schedule.properties() }
     }
 
     fn start(&self, context: &mut impl Context<Self>) {
         self.heartbeat_schedule.start(context, context.me(), |due_time| due_time);
-        if let Some(partner) = partner(context) {
+        if let Some(partner) = partner(context.me(), context.cluster()) {
             context.watch(partner);
         }
     }
@@ -42,7 +43,7 @@ impl Topology for Pairs {
     fn on_timer(&self, (): &mut (), context: &mut impl Context<Self>, due_time: DueTime) {
         let me = context.me();
         self.heartbeat_schedule.on_timer(context, me, due_time, |due_time| due_time);
-        if let Some(partner) = partner(context) {
+        if let Some(partner) = partner(context.me(), context.cluster()) {
             context.send(partner, ());
         }
         self.heartbeat_schedule.on_completed(context, me, |due_time| due_time);
@@ -50,6 +51,20 @@ impl Topology for Pairs {
 
     fn on_message(&self, (): &mut (), context: &mut impl Context<Self>, from: NodeId, sent: Time, (): ()) {
         context.heartbeat_received(from, sent);
+    }
+
+    fn exchange(
+        &self,
+        view: &ClusterView<'_, ()>,
+        due_time: DueTime,
+        receivers: &mut Vec<NodeId>,
+    ) -> Option<Exchange> {
+        receivers.push(partner(view.me, view.cluster)?);
+        Some(self.heartbeat_schedule.exchange(view.me, due_time))
+    }
+
+    fn postpone(&self, (): &mut (), _: DueTime, due: Time) -> DueTime {
+        DueTime(due)
     }
 }
 

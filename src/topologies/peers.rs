@@ -5,6 +5,7 @@
 
 use serde::{Deserialize, Serialize, Serializer};
 
+use super::shared::probes::Probes;
 use super::shared::quorum::{Quorum, QuorumState, Vote};
 use super::{
     Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel,
@@ -14,6 +15,7 @@ use crate::config::{
     FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, Word, default, optional,
 };
 use crate::engine::cluster::{Cluster, NodeId, NodeRole};
+use crate::engine::exchange::{ClusterView, Exchange, PeriodStart, Reply, ReplyMeaning};
 use crate::engine::rng::RandomPurpose;
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Context, Opinion, Properties, Topology, Watches};
@@ -78,8 +80,8 @@ impl Word for HeartbeatDirection {}
 pub struct MemberState {
     /// How far the observers of each member are from it on the ring; empty if they are the next ones.
     observer_distances: Box<[u32]>,
-    /// For each subject, the earliest time of a probe that is still open: see [`super::pull`].
-    open_probes_from: Box<[Time]>,
+    /// By subject; empty if members send heartbeats.
+    probes: Box<[Probes]>,
     quorum_state: QuorumState,
 }
 
@@ -176,10 +178,11 @@ impl Peers {
         NodeId(((u64::from(node.0) + u64::from(distance)) % u64::from(self.members)) as u32)
     }
 
-    fn send_probes(&self, state: &MemberState, context: &mut impl Context<Self>, timeout: Span) {
+    fn send_probes(&self, state: &mut MemberState, context: &mut impl Context<Self>, timeout: Span) {
         let (me, now) = (context.me(), context.now());
         for number in 0..self.observers_per_member() {
             context.send(self.subject(state, me, number), Message::Request);
+            state.probes[number as usize].open(now);
         }
         // A response exactly at the timeout is still in time.
         context.wake_at((now + timeout).just_after(), Timer::ProbeTimeout(now));
@@ -199,15 +202,9 @@ impl Peers {
     fn close_probe(&self, state: &mut MemberState, me: NodeId, subject: NodeId, requested_at: Time) -> bool {
         let number =
             (0..self.observers_per_member()).find(|number| self.subject(state, me, *number) == subject);
-        let Some(open_from) = number.and_then(|number| state.open_probes_from.get_mut(number as usize))
-        else {
-            return false;
-        };
-        let was_open = requested_at >= *open_from;
-        if was_open {
-            *open_from = requested_at.just_after();
-        }
-        was_open
+        number
+            .and_then(|number| state.probes.get_mut(number as usize))
+            .is_some_and(|probes| probes.close(requested_at))
     }
 }
 
@@ -230,6 +227,7 @@ impl Topology for Peers {
                 ObserversPerMember::Some(count) => Watches::Some(count),
                 ObserversPerMember::All => Watches::group(members.clone(), members),
             },
+            has_exchanges: true,
             authority: self.quorum.authority(),
             reacts_to_verdicts: self.quorum.needs_votes(),
             polls_subjects: self.direction == HeartbeatDirection::Pull,
@@ -261,7 +259,7 @@ impl Topology for Peers {
             if self.direction == HeartbeatDirection::Pull { self.observers_per_member() as usize } else { 0 };
         let state = MemberState {
             observer_distances: self.draw_observer_distances(context),
-            open_probes_from: vec![context.now(); probes].into_boxed_slice(),
+            probes: vec![Probes::new(context.now()); probes].into_boxed_slice(),
             quorum_state: QuorumState::default(),
         };
         for number in 0..self.observers_per_member() {
@@ -353,6 +351,42 @@ impl Topology for Peers {
         if matches!(message, Message::Request) && self.close_probe(state, context.me(), to, requested_at) {
             context.response_missed(to, context.now());
         }
+    }
+
+    fn exchange(
+        &self,
+        view: &ClusterView<'_, MemberState>,
+        timer: Timer,
+        receivers: &mut Vec<NodeId>,
+    ) -> Option<Exchange> {
+        let Timer::Heartbeat(due_time) = timer else { return None };
+        let (exchange, numbers) =
+            (self.heartbeat_schedule.exchange(view.me, due_time), 0..self.observers_per_member());
+        let Some(probe_timeout) = self.probe_timeout else {
+            receivers.extend(numbers.map(|number| self.observer(view.state, view.me, number)));
+            return Some(exchange);
+        };
+        receivers.extend(numbers.map(|number| self.subject(view.state, view.me, number)));
+        // An open probe will time out. That changes nothing if the subject is down and considered dead.
+        let is_settled = |(probes, subject): (&Probes, &NodeId)| {
+            probes.are_closed() || (view.state_of)(*subject).is_none()
+        };
+        let (kind, timeout) =
+            (Self::message_kind(&Message::Reply(view.now)), probe_timeout + Span::NANOSECOND);
+        view.state.probes.iter().zip(&*receivers).all(is_settled).then(|| Exchange {
+            kind: Self::message_kind(&Message::Request),
+            reply: Some(Reply { kind, meaning: ReplyMeaning::Response, timeout: Some(timeout) }),
+            period_start: self.heartbeat_schedule.period_start(PeriodStart::AfterSending(timeout)),
+            ..exchange
+        })
+    }
+
+    fn postpone(&self, _: &mut MemberState, _: Timer, due: Time) -> Timer {
+        Timer::Heartbeat(DueTime(due))
+    }
+
+    fn timer_rank(timer: &Timer) -> u64 {
+        u64::from(matches!(timer, Timer::Heartbeat(_)))
     }
 }
 

@@ -7,6 +7,7 @@ mod command_line;
 mod contributing;
 mod csv_table;
 mod determinism;
+mod fast_path;
 mod golden;
 mod known_answers;
 #[cfg(unix)]

@@ -18,7 +18,7 @@ use hbsim::scenario::built_in;
 use crate::program::project;
 
 /// The `[detector]` and `[verdict]` tables.
-const DETECTORS: &[(&str, &str)] = &[
+pub(crate) const DETECTORS: &[(&str, &str)] = &[
     ("kind = 'timeout', timeout = '1500ms'", ""),
     ("kind = 'timeout', timeout = '3s'", ""),
     ("kind = 'timeout', timeout = '8s'", "flap_within = '5s'"),

@@ -29,7 +29,7 @@ pub(super) struct LinkQuality {
 }
 
 impl LinkQuality {
-    const UNCHANGED: LinkQuality = LinkQuality { delivery_rate: 1.0, latency_factor: 1.0 };
+    pub(super) const UNCHANGED: LinkQuality = LinkQuality { delivery_rate: 1.0, latency_factor: 1.0 };
 
     /// Losses are independent, latency factors multiply.
     fn combine(self, other: LinkQuality) -> LinkQuality {

@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use super::burst_loss::BurstStates;
-use super::degradation::Degradations;
+use super::degradation::{Degradations, LinkQuality};
 use super::link_overrides::LinkOverrides;
-use super::{Delivery, Link, LinkModel, MessageKey, Network, Transport, derived_id};
+use super::{Delivery, Link, LinkModel, MessageKey, Network, StableLink, Transport, derived_id};
 use crate::engine::cluster::NodeId;
 use crate::engine::rng::{RandomPurpose, RandomSource, RandomStreams};
+use crate::engine::time::Time;
 use crate::engine::traits::Degradation;
 
 /// The network during one run.
@@ -56,7 +57,7 @@ impl<'a> NetworkState<'a> {
         network_state
     }
 
-    /// Whether the fast path [`NetworkState::deliver`] can be used: all links have the default model, and
+    /// Whether [`NetworkState::deliver`] can be used: all links have the default model, and
     /// messages can only be delayed or lost independently.
     #[inline]
     pub fn is_plain(&self) -> bool {
@@ -110,6 +111,26 @@ impl<'a> NetworkState<'a> {
             return Delivery::ArrivesTwice(delay, quality.latency(link_model.latency.sample(&mut random)));
         }
         Delivery::Arrives(delay)
+    }
+
+    /// The link for messages of this kind and position, if it is stable.
+    pub fn stable_link(
+        &self,
+        ends: [NodeId; 2],
+        link: Link,
+        kind: usize,
+        position: u32,
+    ) -> Option<StableLink<'a>> {
+        let link_model = self.link(ends, 0);
+        let quality = self.extras.degradations.link_quality(ends);
+        let index_bits = MessageKey { time: Time::ZERO, kind, position }.stream_index();
+        link_model.is_stable().then(|| StableLink {
+            latency: link_model.latency,
+            latency_random: self.latency.by_time(link.stream_id(), index_bits),
+            quality: (quality != LinkQuality::UNCHANGED).then_some(quality),
+            loss: quality.loss(link_model.loss),
+            loss_random: self.loss.by_time(link.stream_id(), index_bits),
+        })
     }
 
     /// How many channels each message is sent over.

@@ -2,6 +2,7 @@
 
 use crate::engine::digest::Digest;
 use crate::engine::receive_queue::WaitTimes;
+use crate::engine::time::Time;
 
 /// What happened to the messages of a run, by kind.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
@@ -29,7 +30,7 @@ pub struct MessageCounts {
     pub busiest_node_messages: u64,
     /// Messages sent and received by all nodes.
     pub handled_messages: u64,
-    /// Messages sent and received by one node in one second, at most.
+    /// Messages sent and received by one node in one second, at most. Members count only if there are no other nodes.
     pub busiest_second_messages: u64,
 }
 
@@ -67,13 +68,13 @@ impl MessageCounts {
         }
     }
 
-    /// Counts a message that was sent.
+    /// Counts messages of the same size that are sent at these times.
     #[inline]
-    pub fn count_sent(&mut self, kind: usize, bytes: u64, second: u64) {
-        self.sent[kind] += 1;
-        self.bytes += bytes;
-        if let Some(counts) = self.by_second.get_mut(second as usize) {
-            counts[kind] += 1;
+    pub fn count_sent(&mut self, kind: usize, bytes: u64, times: &[Time]) {
+        self.sent[kind] += times.len() as u64;
+        self.bytes += bytes * times.len() as u64;
+        if !self.by_second.is_empty() {
+            times.iter().for_each(|time| self.by_second[time.second() as usize][kind] += 1);
         }
     }
 }

@@ -56,6 +56,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         };
         match delivery {
             Delivery::Arrives(delay) | Delivery::ArrivesTwice(delay, _) => {
+                self.note_in_flight(subject, observer, self.now + delay);
                 self.schedule(self.now + delay, ScheduledEvent::ConnectionClosed(close));
             }
             Delivery::Lost => self.retry_close(close, rto),
@@ -64,6 +65,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     fn retry_close(&mut self, close: ConnectionClose, rto: Span) {
         let retry_at = self.now.saturating_add(rto.times(1 << close.previous_attempts.min(MAX_DOUBLINGS)));
+        self.note_in_flight(close.pair.subject, close.pair.observer, retry_at);
         self.schedule(
             retry_at,
             ScheduledEvent::CloseConnection(ConnectionClose {

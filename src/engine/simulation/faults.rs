@@ -44,7 +44,7 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
             for detector in &mut state.detectors {
                 detector.partitions.start(fault_id, partition, state.run.cluster, node);
             }
-            state.is_fast_path = false;
+            state.delivers_directly = false;
         }
         // Another crash or pause of the same node changes nothing.
         let has_effect = match (effect, node_index) {
@@ -114,7 +114,7 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
                 for detector in &mut state.detectors {
                     detector.partitions.end(fault_id, state.now);
                 }
-                state.is_fast_path = state.partitions().is_empty() && state.run.event_filter.is_none();
+                state.delivers_directly = state.partitions().is_empty() && state.run.event_filter.is_none();
             }
             (FaultEffect::Degradation(_), _) => state.network.end_degradation(fault_id, node),
             (_, None) => (),

@@ -23,16 +23,22 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     pub(super) fn count_sent(&mut self, in_flight: &InFlight<T::Message>) {
         let now = self.now;
         if self.is_measuring() {
-            self.node_states[in_flight.from.as_usize()].count_message(now);
-            let second = now.nanos() / Span::SECOND.nanos();
+            self.count_load(in_flight.from, &[now], 1);
             let bytes = self.properties.message_bytes + self.topology.extra_bytes(&in_flight.message);
-            self.traffic.count_sent(T::message_kind(&in_flight.message), bytes, second);
+            self.traffic.count_sent(T::message_kind(&in_flight.message), bytes, &[now]);
         }
+    }
+
+    /// A node sends or receives so many messages at each of these times.
+    #[inline(always)]
+    pub(super) fn count_load(&mut self, node: NodeIndex, times: &[Time], messages: u32) {
+        self.node_states[node.as_usize()].message_count += times.len() as u64 * u64::from(messages);
+        self.peak_load.count(node, times, messages);
     }
 
     /// Sends a message in the usual case: one UDP channel, no partition, no event log.
     #[inline(always)]
-    pub(super) fn send_fast(&mut self, in_flight: InFlight<T::Message>, position: u32) {
+    pub(super) fn send_plain(&mut self, in_flight: InFlight<T::Message>, position: u32) {
         self.count_sent(&in_flight);
         self.add_payload_reference(&in_flight);
         let message_key = MessageKey { time: self.now, kind: T::message_kind(&in_flight.message), position };
@@ -101,6 +107,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     #[inline(always)]
     fn schedule_arrival(&mut self, channel: u8, in_flight: InFlight<T::Message>, delay: Span) {
         let arrival = self.now + delay;
+        self.note_in_flight(in_flight.from, in_flight.to, arrival);
         if arrival <= self.run.end {
             self.queue.push(arrival, ScheduledEvent::Arrival { channel, in_flight });
         } else {
@@ -271,6 +278,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             false => self.network.deliver_with_extras([from, to], link, 0, message_key),
         };
         if let Delivery::Arrives(delay) | Delivery::ArrivesTwice(delay, _) = delivery {
+            self.note_in_flight(in_flight.to, in_flight.from, self.now + delay);
             self.schedule(self.now + delay, ScheduledEvent::ConnectionRefused(in_flight));
         }
     }

@@ -108,8 +108,8 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         };
         let position = self.sent_messages;
         self.sent_messages += 1;
-        if self.state.is_fast_path && self.state.network.is_plain() {
-            self.state.send_fast(in_flight, position);
+        if self.state.delivers_directly && self.state.network.is_plain() {
+            self.state.send_plain(in_flight, position);
         } else {
             self.state.send_with_extras(in_flight, position);
         }

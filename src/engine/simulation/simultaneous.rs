@@ -1,6 +1,7 @@
 //! The order of events that are due at the same time.
 //!
 //! When a check was scheduled depends on earlier checks, which must not affect the results. So checks have a rank.
+//! So do timers, because the fast path sets them earlier than a topology would.
 //! Events without a rank follow in the order in which they were scheduled.
 
 use std::collections::{BTreeMap, VecDeque};
@@ -14,8 +15,10 @@ use crate::engine::traits::{Detector, Topology};
 /// Events with a lower rank come first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Rank {
+    PeriodicTimer(u32),
     TableCheck { observer: NodeId },
     Check { observer: NodeId, subject: NodeId },
+    Timer { node: NodeId, rank: u64 },
 }
 
 /// Events that are due now and have left the queue.
@@ -64,6 +67,12 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             ScheduledEvent::CheckTable(_, observer) => Some(Rank::TableCheck { observer: id(observer) }),
             ScheduledEvent::CheckDeadline(_, pair) => {
                 Some(Rank::Check { observer: id(pair.observer), subject: id(pair.subject) })
+            }
+            ScheduledEvent::PeriodicTimer(number) if self.properties.has_exchanges => {
+                Some(Rank::PeriodicTimer(number))
+            }
+            ScheduledEvent::Timer { node_index, timer, .. } if self.properties.has_exchanges => {
+                Some(Rank::Timer { node: id(node_index), rank: T::timer_rank(&timer) })
             }
             _ => None,
         }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use super::fast_path::FastPath;
 use super::node_context::NodeContext;
 use super::paused_nodes::PausedNodes;
 use super::simultaneous::SimultaneousEvents;
@@ -18,6 +19,7 @@ use crate::engine::node_order::{NodeIndex, NodeOrder};
 use crate::engine::node_state::{NodeFlag, NodeState};
 use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::payloads::Payloads;
+use crate::engine::peak_load::PeakLoad;
 use crate::engine::periodic_timers::PeriodicTimers;
 use crate::engine::receive_queue::{ReceiveQueue, WaitTimes};
 use crate::engine::rng::{RandomPurpose, RandomStreams};
@@ -42,8 +44,8 @@ pub(super) struct SimulationState<'a, T: Topology, D: Detector> {
     /// TCP messages that have not been delivered yet.
     pub(super) tcp_connections: TcpConnections<TcpMessage<T::Message>>,
     pub(super) payloads: Payloads<T::PayloadItem>,
-    /// Whether there is no partition and no event log, so that messages can take the fast path.
-    pub(super) is_fast_path: bool,
+    /// Whether there is no partition and no event log, so that a message needs no further checks.
+    pub(super) delivers_directly: bool,
     /// Only for nodes that need time to handle a message.
     pub(super) receive_queues: BTreeMap<NodeIndex, ReceiveQueue<DeliveredOf<T>>>,
     /// The waiting times in receive queues that were removed.
@@ -61,6 +63,9 @@ pub(super) struct SimulationState<'a, T: Topology, D: Detector> {
     /// Whether the detectors need more memory than the processor caches.
     prefetches: bool,
     pub(super) traffic: MessageCounts,
+    pub(super) peak_load: PeakLoad,
+    /// `None` if all messages go through the event queue.
+    pub(super) fast_path: Option<Box<FastPath<'a>>>,
     /// The active faults by number, each with the affected node.
     pub(super) active_faults: BTreeMap<u64, (Option<NodeId>, &'a FaultEffect)>,
     pub(super) events: u64,
@@ -105,10 +110,13 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         properties: Properties,
         run: &'a Run<'a>,
         detectors: Vec<FailureDetector<D>>,
+        uses_fast_path: bool,
     ) -> Self {
         let cluster = run.cluster;
-        let seconds =
-            if run.counts_by_second { (run.end.nanos() / Span::SECOND.nanos() + 1) as usize } else { 0 };
+        let seconds = if run.counts_by_second { run.end.second() as usize + 1 } else { 0 };
+        let allows_fast_path = properties.has_exchanges && run.network.is_stable();
+        let uses_fast_path = uses_fast_path && allows_fast_path && run.event_filter.is_none();
+        let pairs: usize = detectors.iter().map(FailureDetector::pair_count).sum();
         let mut state = SimulationState {
             topology,
             run,
@@ -124,7 +132,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
             network: NetworkState::new(run.network, run.random_streams),
             tcp_connections: TcpConnections::new(),
             payloads: Payloads::new(),
-            is_fast_path: run.event_filter.is_none(),
+            delivers_directly: run.event_filter.is_none(),
             receive_queues: BTreeMap::new(),
             past_wait_times: None,
             slow_nodes: BTreeMap::new(),
@@ -132,13 +140,23 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
             paused_processes: PausedNodes::new(),
             paused_applications: PausedNodes::new(),
             can_have_notifications: detectors.iter().any(FailureDetector::can_notify),
-            prefetches: detectors.iter().map(FailureDetector::bytes_of_pairs).sum::<usize>() > CACHE_BYTES,
+            prefetches: pairs * FailureDetector::<D>::BYTES_PER_PAIR > CACHE_BYTES,
             detectors,
             traffic: MessageCounts::new(topology.message_kinds(), seconds),
+            peak_load: PeakLoad::new(cluster, if uses_fast_path { run.end.second() } else { 0 }),
+            fast_path: None,
             properties,
             active_faults: BTreeMap::new(),
             events: 0,
         };
+        if allows_fast_path {
+            // Timers in the ring cannot be postponed, so it stays empty.
+            state.periodic_timers.start();
+        }
+        if uses_fast_path {
+            state.fast_path =
+                Some(Box::new(FastPath::new(run, &state.properties, &state.node_order, &state.detectors)));
+        }
         for node in cluster.members..cluster.nodes() {
             if let Some(capacity) = state.properties.capacity {
                 let node_index = state.node_order.index_of(NodeId(node));
@@ -287,6 +305,18 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     #[inline]
     pub(super) fn log(&mut self, event: Event) {
         self.detectors[0].log(self.now, event);
+    }
+
+    /// How many messages the fast path has counted.
+    pub(super) fn counted_messages(&self) -> u64 {
+        self.fast_path.as_ref().map_or(0, |fast_path| fast_path.messages)
+    }
+
+    /// The share of the run that is done. The fast path can be ahead of the clock.
+    pub(super) fn share_done(&self) -> f64 {
+        let link_seconds = self.fast_path.as_ref().map_or(0.0, |fast_path| fast_path.link_seconds);
+        let counted = link_seconds / self.detectors[0].pair_count().max(1) as f64;
+        (self.now.seconds().max(counted) / self.run.end.seconds()).min(1.0)
     }
 
     /// Moves the clock to the next event.

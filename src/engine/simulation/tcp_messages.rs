@@ -43,6 +43,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
                 if previous_attempts > 0 {
                     self.log_message(channel, &in_flight, MessageStep::SentAgain);
                 }
+                self.note_in_flight(in_flight.from, in_flight.to, self.now + delay);
                 self.schedule(self.now + delay, ScheduledEvent::TcpArrival(segment_id));
             }
             Delivery::Lost => self.attempt_failed(segment_id, tcp_message, DropReason::Lost),
@@ -66,6 +67,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         if let Transport::Tcp { rto } = self.network.transport(self.sender_and_receiver(&in_flight), channel)
         {
             let retransmit_at = in_flight.sent.0 + self.tcp_connections.retransmit_after(segment_id, rto);
+            self.note_in_flight(in_flight.from, in_flight.to, retransmit_at.max(self.now));
             self.schedule(retransmit_at.max(self.now), ScheduledEvent::TcpRetransmit(segment_id));
         }
     }

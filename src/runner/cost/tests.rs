@@ -17,7 +17,7 @@ fn scenario_with(loader: impl Into<FileLoader>, name: &str, text: &str, sets: &[
 }
 
 fn simulate(scenario: &Scenario) -> RunResult {
-    let control = RunControl::default();
+    let control = RunControl { no_fast_path: true, ..RunControl::default() };
     ScenarioRunner { scenario, by_second: false }.simulate(0, None, &control).expect("it is not stopped")
 }
 
@@ -185,16 +185,7 @@ fn a_group_needs_the_traffic_once_and_each_detector() {
 
 #[test]
 fn fewer_runs_are_parallel_where_memory_is_short() {
-    let estimate = RunCost {
-        messages: 0.0,
-        events: 0.0,
-        payload_bytes: 0.0,
-        detector_seconds: 0.0,
-        memory_bytes: 1e9,
-        pairs: 0.0,
-        pair_bytes: 0.0,
-        kept_bytes: 1e6,
-    };
+    let estimate = RunCost { memory_bytes: 1e9, kept_bytes: 1e6, ..RunCost::default() };
     for (memory, runs) in [(5.5e9, 5), (1.0e9, 1), (0.0, 1)] {
         assert_eq!(estimate.max_parallel_runs(100, memory), runs);
     }

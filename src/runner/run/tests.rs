@@ -50,7 +50,7 @@ fn logging_does_not_change_the_outcome() {
         let plain = outcome(scenario, None);
         assert!(plain.event_log.events.is_empty());
         let logged = outcome(scenario, Some(everything()));
-        assert_eq!((logged.digest, logged.events), (plain.digest, plain.events), "{name}");
+        assert_eq!(logged.digest, plain.digest, "{name}");
         assert!(!logged.event_log.events.is_empty(), "{name}");
     });
 }

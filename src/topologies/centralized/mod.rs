@@ -18,6 +18,7 @@ use super::{
 };
 use crate::config::{TableReader, default, optional};
 use crate::engine::cluster::{Cluster, NodeId};
+use crate::engine::exchange::{ClusterView, Exchange, PeriodStart, Reply, ReplyMeaning};
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Context, Opinion, Properties, Topology};
 use messages::{MAX_HEARTBEAT_NUMBER, MESSAGE_KINDS, Message, PackedMessage};
@@ -145,7 +146,7 @@ impl Centralized {
         Some(Box::new(RoleState::Member(member_state)))
     }
 
-    /// Sends the heartbeat of a member without state. Most runs spend most of their time here.
+    /// Sends the heartbeat of a member without state.
     #[inline]
     fn send_heartbeat(&self, context: &mut impl Context<Self>, due_time: DueTime) {
         let me = context.me();
@@ -194,7 +195,8 @@ impl Centralized {
             Some(timeout) => {
                 // A reply exactly at the timeout is still in time.
                 let next = (context.now() + timeout).just_after();
-                member_state.next_heartbeat = DueTime(next);
+                // No heartbeat is due that late, so this timer cannot be confused with the one that a reply sets.
+                member_state.next_heartbeat = DueTime(Time::AFTER_ANY_RUN + next.since_start());
                 context.wake_at(next, HeartbeatTimer(member_state.next_heartbeat));
             }
         }
@@ -428,6 +430,46 @@ impl Topology for Centralized {
             // It may be alive and send heartbeats to another monitor, because it missed the announcement.
             announce_active_monitor(context, [subject].into_iter());
         }
+    }
+
+    fn exchange(
+        &self,
+        view: &ClusterView<'_, State>,
+        timer: HeartbeatTimer,
+        receivers: &mut Vec<NodeId>,
+    ) -> Option<Exchange> {
+        let HeartbeatTimer(due_time) = timer;
+        let mut exchange = self.heartbeat_schedule.exchange(view.me, due_time);
+        match view.state.as_deref() {
+            Some(RoleState::Monitor(_)) if timer == MONITOR_TIMER => return None,
+            Some(RoleState::Monitor(_)) => receivers.extend(view.cluster.all_members()),
+            Some(RoleState::Member(member))
+                if self.ack_timeout.is_some() && due_time != member.next_heartbeat =>
+            {
+                return None;
+            }
+            Some(RoleState::Member(_)) => {
+                receivers.extend(view.cluster.all_monitors());
+                let kind = PackedMessage::pack(Message::Reply(0)).kind();
+                exchange.reply =
+                    Some(Reply { kind, meaning: ReplyMeaning::Acknowledgement, timeout: self.ack_timeout });
+                let complete = if self.announce { PeriodStart::Announcement } else { PeriodStart::Reply };
+                exchange.period_start = self.heartbeat_schedule.period_start(complete);
+            }
+            None => receivers.extend(view.cluster.all_monitors()),
+        }
+        Some(exchange)
+    }
+
+    fn postpone(&self, state: &mut State, _: HeartbeatTimer, due: Time) -> HeartbeatTimer {
+        if let Some(RoleState::Member(member)) = state.as_deref_mut() {
+            member.next_heartbeat = DueTime(due);
+        }
+        HeartbeatTimer(DueTime(due))
+    }
+
+    fn timer_rank(timer: &HeartbeatTimer) -> u64 {
+        u64::from(*timer == MONITOR_TIMER)
     }
 }
 

@@ -10,11 +10,20 @@ use crate::engine::traits::{Context, ElectionRole, SuspicionReason};
 impl Leader {
     /// Starts the election timeout again, with a new random duration.
     pub(super) fn reset_election_timer(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
-        let [min, max] = self.election_timeout;
-        let random = context.random_at_this_time(RandomPurpose::ElectionDelay, context.me()).fraction();
-        let from = context.now().max(state.abstains_until);
-        state.election_deadline = from + min + (max - min).fraction(random);
+        state.election_deadline = self.election_deadline(state, context, context.now());
         self.schedule_election_check(state, context);
+    }
+
+    /// When an election timeout expires that starts at this time.
+    pub(super) fn election_deadline(
+        &self,
+        state: &MemberState,
+        context: &impl Context<Self>,
+        start: Time,
+    ) -> Time {
+        let [min, max] = self.election_timeout;
+        let random = context.random_at(RandomPurpose::ElectionDelay, context.me(), start).fraction();
+        start.max(state.abstains_until) + min + (max - min).fraction(random)
     }
 
     /// Sets a timer for the election timeout, unless one expires sooner. A heartbeat exactly at the timeout is in

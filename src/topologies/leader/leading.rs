@@ -264,7 +264,7 @@ impl Leader {
         if state.role != ElectionRole::Leader || context.now() < state.next_quorum_check {
             return; // This timer is outdated.
         }
-        let replied_at = majority_replied_since(state, majority(context.cluster()));
+        let replied_at = state.majority_replied_since(majority(context.cluster()));
         if replied_at == Time::NEVER {
             return; // The leader is the only member.
         }
@@ -275,12 +275,4 @@ impl Leader {
             self.schedule_quorum_check(state, context, replied_at);
         }
     }
-}
-
-/// The latest time since which a majority has replied, including the leader itself.
-fn majority_replied_since(state: &mut MemberState, majority: usize) -> Time {
-    state.sorted_replies.clone_from(&state.last_replies);
-    let (_, replied_at, _) =
-        state.sorted_replies.select_nth_unstable_by(majority - 1, |one, other| other.cmp(one));
-    *replied_at
 }

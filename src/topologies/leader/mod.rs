@@ -10,8 +10,10 @@
 //!
 //! - `election`: the election timeout, pre-votes and votes.
 //! - `leading`: heartbeats, replies, and lists of dead nodes.
+//! - `exchange`: the heartbeats, described for the fast path.
 
 mod election;
+mod exchange;
 mod leading;
 mod state;
 #[cfg(test)]
@@ -25,6 +27,7 @@ use super::{
 };
 use crate::config::{TableReader, Word, default};
 use crate::engine::cluster::{Cluster, NodeId, NodeRole};
+use crate::engine::exchange::{ClusterView, Exchange, Rounds};
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{
     Authority, Context, ElectionRole, Opinion, PayloadId, Properties, Topology, Watches,
@@ -158,6 +161,7 @@ impl Topology for Leader {
             polls_subjects: !all_send,
             relays_opinions: true,
             elects_leader: true,
+            has_exchanges: !all_send,
             phase_interval: schedule.phase_interval.filter(|_| all_send),
             ..schedule
         }
@@ -271,6 +275,36 @@ impl Topology for Leader {
             state.dead.remove(subject);
             state.detected_dead.remove(subject);
             context.declare_alive(subject);
+        }
+    }
+
+    fn exchange(
+        &self,
+        view: &ClusterView<'_, MemberState>,
+        timer: Timer,
+        receivers: &mut Vec<NodeId>,
+    ) -> Option<Exchange> {
+        let Timer::Heartbeat(due_time) = timer else { return None };
+        self.heartbeat_exchange(view, due_time, receivers)
+    }
+
+    fn postpone(&self, state: &mut MemberState, _: Timer, due: Time) -> Timer {
+        state.next_heartbeat = Some(DueTime(due));
+        Timer::Heartbeat(DueTime(due))
+    }
+
+    fn on_rounds_counted(&self, state: &mut MemberState, context: &mut impl Context<Self>, rounds: &Rounds) {
+        match state.role {
+            ElectionRole::Leader => self.lead_rounds(state, context, rounds),
+            ElectionRole::Follower | ElectionRole::Candidate => self.follow_rounds(state, context, rounds),
+        }
+    }
+
+    fn timer_rank(timer: &Timer) -> u64 {
+        match timer {
+            Timer::ElectionTimeout => 0,
+            Timer::CheckQuorum => 1,
+            Timer::Heartbeat(_) => 2,
         }
     }
 }

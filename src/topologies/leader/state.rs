@@ -74,6 +74,14 @@ impl MemberState {
             next_quorum_check: Time::NEVER,
         }
     }
+
+    /// As leader: the latest time since which a majority has replied, including the leader itself.
+    pub(super) fn majority_replied_since(&mut self, majority: usize) -> Time {
+        self.sorted_replies.clone_from(&self.last_replies);
+        let (_, replied_at, _) =
+            self.sorted_replies.select_nth_unstable_by(majority - 1, |one, other| other.cmp(one));
+        *replied_at
+    }
 }
 
 /// A set of nodes, sorted by id.

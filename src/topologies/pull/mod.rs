@@ -10,12 +10,14 @@ use serde::{Deserialize, Serialize};
 
 use super::shared::heartbeat_schedule::IntervalMode;
 use super::shared::monitors::{MonitorGroupState, MonitorMessage, MonitoredTopology, Monitors, RoleChange};
+use super::shared::probes::Probes;
 use super::{
     Cost, DueTime, EventTraffic, HeartbeatSchedule, Initiator, Predictable, TopologyModel,
     TopologyReadContext, TrafficPattern, WaitsFor,
 };
 use crate::config::{TableReader, Word, default, optional};
 use crate::engine::cluster::{Cluster, NodeId};
+use crate::engine::exchange::{ClusterView, Exchange, PeriodStart, Reply, ReplyMeaning};
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Context, Opinion, Properties, Topology};
 
@@ -59,9 +61,14 @@ pub struct Prober {
     has_timers: bool,
     /// The id of the first node that it probes.
     first_subject: u32,
-    /// For each subject, the earliest time of a probe that is still open. Earlier probes have ended with a response,
-    /// a refused connection or a timeout.
-    open_probes_from: Vec<Time>,
+    /// By subject.
+    probes: Vec<Probes>,
+}
+
+impl Prober {
+    fn number_of(&self, subject: NodeId) -> usize {
+        (subject.0 - self.first_subject) as usize
+    }
 }
 
 /// The messages.
@@ -107,8 +114,9 @@ impl Pull {
         }
     }
 
-    fn send_probe(&self, context: &mut impl Context<Self>, member: NodeId) {
-        let now = context.now();
+    fn send_probe(&self, prober: &mut Prober, context: &mut impl Context<Self>, member: NodeId) {
+        let (now, number) = (context.now(), prober.number_of(member));
+        prober.probes[number].open(now);
         context.send(member, Message::ProbeRequest(self.answered_by));
         // A response exactly at the timeout is still in time.
         context.wake_at((now + self.probe_timeout).just_after(), Timer::ProbeTimeout(member, now));
@@ -123,11 +131,10 @@ impl Pull {
         member: NodeId,
         (requested_at, end): (Time, Time),
     ) -> bool {
-        let open_from = &mut prober.open_probes_from[(member.0 - prober.first_subject) as usize];
-        let was_open = requested_at >= *open_from;
+        let number = prober.number_of(member);
+        let was_open = prober.probes[number].close(requested_at);
         if was_open {
-            *open_from = requested_at.just_after();
-            let schedule_owner = schedule_owner(context, member);
+            let schedule_owner = schedule_owner(context.me(), member);
             self.heartbeat_schedule
                 .on_completed_at(context, schedule_owner, end, |due_time| Timer::Probe(member, due_time));
         }
@@ -148,7 +155,7 @@ impl Pull {
             group: None,
             has_timers: true,
             first_subject: cluster.members,
-            open_probes_from: vec![context.now(); cluster.monitors as usize],
+            probes: vec![Probes::new(context.now()); cluster.monitors as usize],
         }))
     }
 
@@ -170,8 +177,9 @@ impl Pull {
 }
 
 /// The member whose phase and jitter determine when `subject` is probed.
-fn schedule_owner(context: &impl Context<Pull>, subject: NodeId) -> NodeId {
-    if context.cluster().is_member(subject) { subject } else { context.me() }
+fn schedule_owner(observer: NodeId, subject: NodeId) -> NodeId {
+    // Members have lower ids than monitors.
+    observer.min(subject)
 }
 
 impl Topology for Pull {
@@ -220,7 +228,7 @@ impl Topology for Pull {
             group: Some(group),
             has_timers: false,
             first_subject: 0,
-            open_probes_from: vec![context.now(); context.cluster().members as usize],
+            probes: vec![Probes::new(context.now()); context.cluster().members as usize],
         });
         self.start_probing_members(&mut prober, context, change);
         Some(prober)
@@ -230,11 +238,11 @@ impl Topology for Pull {
         let Some(prober) = state else { return };
         match timer {
             Timer::Probe(member, due_time) => {
-                let schedule_owner = schedule_owner(context, member);
+                let schedule_owner = schedule_owner(context.me(), member);
                 self.heartbeat_schedule
                     .on_timer(context, schedule_owner, due_time, |due_time| Timer::Probe(member, due_time));
                 if prober.group.as_ref().is_none_or(MonitorGroupState::is_active) {
-                    self.send_probe(context, member);
+                    self.send_probe(prober, context, member);
                 } else {
                     self.heartbeat_schedule
                         .on_completed(context, schedule_owner, |due_time| Timer::Probe(member, due_time));
@@ -304,6 +312,40 @@ impl Topology for Pull {
             context.response_missed(to, now);
         }
     }
+
+    fn exchange(
+        &self,
+        view: &ClusterView<'_, State>,
+        timer: Timer,
+        receivers: &mut Vec<NodeId>,
+    ) -> Option<Exchange> {
+        let (Timer::Probe(subject, due_time), Some(prober)) = (timer, view.state) else { return None };
+        // An open probe will time out. That changes nothing if the subject is down and considered dead.
+        if !prober.probes[prober.number_of(subject)].are_closed() && (view.state_of)(subject).is_some() {
+            return None;
+        }
+        receivers.push(subject);
+        let kind = Self::message_kind(&Message::ProbeReply(view.now));
+        Some(Exchange {
+            reply: Some(Reply { kind, meaning: ReplyMeaning::Response, timeout: Some(self.probe_timeout) }),
+            period_start: self.heartbeat_schedule.period_start(PeriodStart::Reply),
+            ..self.heartbeat_schedule.exchange(schedule_owner(view.me, subject), due_time)
+        })
+    }
+
+    fn postpone(&self, _: &mut State, timer: Timer, due: Time) -> Timer {
+        match timer {
+            Timer::Probe(subject, _) => Timer::Probe(subject, DueTime(due)),
+            other => other,
+        }
+    }
+
+    fn timer_rank(timer: &Timer) -> u64 {
+        match timer {
+            Timer::Probe(subject, _) => 1 + u64::from(subject.0),
+            Timer::ProbeTimeout(..) | Timer::Monitor => 0,
+        }
+    }
 }
 
 impl Predictable for Pull {
@@ -333,7 +375,7 @@ impl Pull {
             messages: 2.0 * watches + announcements,
             events: (4.0 + handled) * watches + 2.0 * announcements,
             timers: watches,
-            bytes: 8.0 * (watches + standbys),
+            bytes: size_of::<Probes>() as f64 * (watches + standbys),
             watches,
             reserved_watches: standbys,
             ..Cost::default()

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::config::{TableReader, Word, default, optional};
 use crate::engine::cluster::NodeId;
+use crate::engine::exchange::{Exchange, Period, PeriodStart};
 use crate::engine::rng::RandomPurpose;
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Context, MissedTimers, Properties, Topology};
@@ -130,18 +131,8 @@ impl HeartbeatSchedule {
         DueTime(due): DueTime,
         timer: impl FnOnce(DueTime) -> T::Timer,
     ) {
-        let next = self.next_grid_time(due, context.now());
+        let next = self.period().next_due(due, context.now());
         context.wake_at(self.with_jitter(context, member, next), timer(DueTime(next)));
-    }
-
-    /// The first scheduled time after `due` that is still in the future. After a pause, missed times are skipped.
-    fn next_grid_time(&self, due: Time, now: Time) -> Time {
-        let next = due + self.interval;
-        if next > now {
-            next
-        } else {
-            next + self.interval.times((now - next).nanos() / self.interval.nanos() + 1)
-        }
     }
 
     /// Sets the next timer when a heartbeat is complete, if the schedule depends on that.
@@ -178,7 +169,7 @@ impl HeartbeatSchedule {
         timer: impl FnOnce(DueTime) -> T::Timer,
     ) -> DueTime {
         let next = match self.schedule {
-            IntervalMode::FixedRate => self.next_grid_time(due, context.now()),
+            IntervalMode::FixedRate => self.period().next_due(due, context.now()),
             IntervalMode::FixedDelay => context.now() + self.interval,
         };
         context.wake_at(self.with_jitter(context, member, next), timer(DueTime(next)));
@@ -187,24 +178,40 @@ impl HeartbeatSchedule {
 
     /// Adds jitter to a scheduled time.
     fn with_jitter<T: Topology>(&self, context: &impl Context<T>, member: NodeId, due: Time) -> Time {
-        let Some([low, high]) = self.jitter else { return due };
-        let share =
-            low + (high - low) * context.random_at_this_time(RandomPurpose::Jitter, member).fraction();
-        let with_jitter = if share < 0.0 {
-            let early = self.interval.fraction(-share).nanos();
-            Time::from_nanos(due.nanos().saturating_sub(early))
-        } else {
-            due + self.interval.fraction(share)
-        };
-        with_jitter.max(context.now())
+        self.period()
+            .with_jitter(due, context.now(), || context.random_at_this_time(RandomPurpose::Jitter, member))
+    }
+
+    fn period(&self) -> Period {
+        Period { interval: self.interval, jitter: self.jitter }
+    }
+
+    /// Heartbeats by the schedule of `member`, without replies.
+    pub fn exchange(&self, member: NodeId, DueTime(due): DueTime) -> Exchange {
+        Exchange {
+            kind: 0,
+            extra_bytes: 0,
+            reply: None,
+            due,
+            period: self.period(),
+            period_start: self.period_start(PeriodStart::AfterSending(Span::ZERO)),
+            jitter_of: member,
+            protocol_timeout: None,
+        }
+    }
+
+    /// What the interval is measured from, given when a heartbeat is `complete`.
+    pub fn period_start(&self, complete: PeriodStart) -> PeriodStart {
+        match self.schedule {
+            IntervalMode::FixedRate => PeriodStart::Due,
+            IntervalMode::FixedDelay => complete,
+        }
     }
 
     /// The random time until the next heartbeat of `member`. Sender and receiver get the same result for the same
     /// `at`.
     pub fn draw_interval<T: Topology>(&self, context: &impl Context<T>, member: NodeId, at: Time) -> Span {
-        let [low, high] = self.jitter.unwrap_or_default();
-        let share = low + (high - low) * context.random_at(RandomPurpose::Jitter, member, at).fraction();
-        self.interval.scaled(1.0 + share)
+        self.period().draw(context.random_at(RandomPurpose::Jitter, member, at))
     }
 
     /// The minimum and the maximum of [`HeartbeatSchedule::draw_interval`].

@@ -3,4 +3,5 @@
 pub(super) mod failover;
 pub(super) mod heartbeat_schedule;
 pub(super) mod monitors;
+pub(super) mod probes;
 pub(super) mod quorum;

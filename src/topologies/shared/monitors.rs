@@ -194,6 +194,8 @@ impl Monitors {
             watches: Watches::Groups(groups),
             authority: self.quorum.authority(),
             reacts_to_verdicts: self.quorum.needs_votes(),
+            // A standby can take over at any time, and a queue lets heartbeats delay each other.
+            has_exchanges: !self.have_standbys() && self.capacity.is_none(),
             capacity: self.capacity,
             ..heartbeat_schedule.properties()
         }

@@ -1,0 +1,99 @@
+//! Lets the fast path report heartbeats before they are due, as long as they cannot change an opinion.
+
+use super::{FailureDetector, IndexPair};
+use crate::engine::node_order::NodeOrder;
+use crate::engine::time::{Span, Time};
+use crate::engine::traits::{Detector, HeartbeatArrival, Opinion};
+
+/// A pair and its slot, which is the same for all detectors.
+#[derive(Clone, Copy)]
+pub struct QuietPair {
+    /// The observer and the subject.
+    pub pair: IndexPair,
+    slot: usize,
+}
+
+impl<D: Detector> FailureDetector<D> {
+    /// The pair, if the opinion of the observer is settled. Either the subject is up and trusted, and a heartbeat only
+    /// moves its deadline. Or it is down, and the observer no longer waits for it.
+    pub fn quiet_pair(
+        &self,
+        node_order: &NodeOrder,
+        pair: IndexPair,
+        is_up: bool,
+        now: Time,
+    ) -> Option<QuietPair> {
+        let slot = self.slot(node_order, pair)?;
+        let subject = &self.subjects[slot];
+        let last_started = self.scorer.last_started(node_order.node_at(pair.subject));
+        let is_settled = match subject.opinion {
+            _ if !subject.is_watched => !is_up,
+            Opinion::Dead => !is_up,
+            Opinion::Suspected => false,
+            Opinion::Trusted => {
+                is_up
+                    && subject.has_heartbeat
+                    && (last_started..now).contains(&subject.newest_sent)
+                    && !self.adjustments.is_closed(pair, subject.newest_sent)
+                    && self.adjustments.guarded_until(pair.observer, now).is_none()
+            }
+        };
+        is_settled.then_some(QuietPair { pair, slot })
+    }
+
+    /// The silence that is tolerated after every heartbeat, if earlier heartbeats do not matter.
+    pub fn fixed_timeout(&self) -> Option<Span> {
+        let detector = &self.policy.detector;
+        detector.has_fixed_timeout().then(|| {
+            let deadline = self.policy.at_deadline.deadline(detector.deadline(&detector.start(Time::ZERO)));
+            deadline.since_start().min(Span::LONGEST)
+        })
+    }
+
+    /// Heartbeats that travel longer than this are ignored.
+    pub fn max_delay(&self) -> Span {
+        self.policy.max_delay
+    }
+
+    /// The last moment at which the next heartbeat is in time.
+    #[inline]
+    pub fn deadline_of(&self, QuietPair { slot, .. }: QuietPair) -> Time {
+        self.policy.at_deadline.deadline(self.policy.detector.deadline(&self.subjects[slot].history))
+    }
+
+    /// A heartbeat will arrive in time. It may announce when the next one follows.
+    #[inline]
+    pub fn heartbeat_counted(
+        &mut self,
+        QuietPair { pair, slot }: QuietPair,
+        arrival: HeartbeatArrival,
+        announced: Option<Span>,
+    ) {
+        let counts_from = self.counts_from(pair.observer, arrival.sent, arrival.arrived);
+        let (detector, subject) = (&self.policy.detector, &mut self.subjects[slot]);
+        subject.newest_sent = arrival.sent;
+        detector.heartbeat_received(&mut subject.history, HeartbeatArrival { counts_from, ..arrival });
+        if let Some(period) = announced.filter(|_| detector.silent_since(&subject.history) == counts_from) {
+            detector.next_heartbeat_announced(&mut subject.history, period);
+        }
+    }
+
+    /// A dead subject will not respond to probes that time out at these times.
+    pub fn misses_counted(&mut self, QuietPair { pair, slot }: QuietPair, times: impl Iterator<Item = Time>) {
+        let history = &mut self.subjects[slot].history;
+        times.for_each(|since| self.policy.detector.response_missed(history, since));
+        self.reset_recovery(pair, Some(slot));
+    }
+
+    /// Cancels a check before the last counted heartbeat has `arrived`. Returns the time of a new check, if one is needed.
+    pub fn check_after_counting(
+        &mut self,
+        QuietPair { pair, slot }: QuietPair,
+        arrived: Time,
+    ) -> Option<Time> {
+        if self.subjects[slot].next_check <= arrived {
+            self.subjects[slot].next_check = Time::NEVER;
+        }
+        self.schedule_check(pair, Some(slot), arrived)
+    }
+}

@@ -1,0 +1,354 @@
+//! The fast path: counts heartbeats that cannot change an opinion, instead of sending them through the event queue.
+//!
+//! Latency and packet loss depend only on the link and the send time, and all faults are planned before the run. So
+//! when a heartbeat timer expires, the next rounds of its [`Exchange`] can be calculated at once. A round is counted if:
+//!
+//! - no fault of its nodes or links starts or ends before it is over,
+//! - no other message of the exchange is in flight,
+//! - none of its messages is lost, and all arrive before any timeout expires.
+//!
+//! The timer is then set to the first round that was not counted. All results are the same as without the fast path:
+//! `tests/suite/fast_path.rs` compares them.
+
+mod interference;
+mod stretch;
+
+use super::state::SimulationState;
+use super::{EventOf, Run, ScheduledEvent, Simulation};
+use crate::engine::cluster::NodeId;
+use crate::engine::exchange::{ClusterView, Exchange, ReceiverRounds, ReplyMeaning, RoundDeadline, Rounds};
+use crate::engine::monitoring::{FailureDetector, IndexPair};
+use crate::engine::network::StableLink;
+use crate::engine::node_order::{NodeIndex, NodeOrder};
+use crate::engine::node_state::NodeFlag;
+use crate::engine::rng::RandomPurpose;
+use crate::engine::time::{Span, Time};
+use crate::engine::traits::{Detector, Properties, Topology};
+use interference::{FaultTimes, InFlightUntil};
+use stretch::{QuietLink, RoundStart, Stretch};
+
+/// Rounds are calculated in batches that grow by this factor. Little is wasted if a stretch turns out to be short.
+const BATCH_GROWTH: usize = 16;
+/// The most rounds in a batch, summed over all receivers.
+const MAX_BATCH: usize = 1024;
+/// A stretch ends after so many batches, so that a run can report its progress.
+const MAX_BATCHES: usize = 32;
+/// Where the fast path fails again and again, it is tried only once in so many rounds.
+const RETRY_EVERY: u8 = 16;
+
+/// The state of the fast path.
+pub(super) struct FastPath<'a> {
+    fault_times: FaultTimes,
+    /// By node.
+    in_flight: Vec<InFlightUntil>,
+    /// By member: how many of its rounds in a row went through the event queue.
+    uncounted_rounds: Vec<u8>,
+    /// The shortest timeout, if all detectors have a fixed one.
+    fixed_timeout: Option<Span>,
+    /// No detector ignores a heartbeat that travels at most this long.
+    max_delay: Span,
+    /// How many messages were counted.
+    pub(super) messages: u64,
+    /// The length of all stretches, summed over their links.
+    pub(super) link_seconds: f64,
+    // Buffers for the current stretch.
+    receivers: Vec<NodeId>,
+    links: Vec<QuietLink<'a>>,
+    rounds: Rounds,
+}
+
+impl FastPath<'_> {
+    pub(super) const BYTES_PER_NODE: usize = size_of::<InFlightUntil>() + size_of::<u8>();
+
+    pub(super) fn new<D: Detector>(
+        run: &Run<'_>,
+        properties: &Properties,
+        node_order: &NodeOrder,
+        detectors: &[FailureDetector<D>],
+    ) -> Self {
+        let nodes = run.cluster.nodes() as usize;
+        FastPath {
+            fault_times: FaultTimes::new(run.faults, node_order, properties.application_message.is_some()),
+            in_flight: vec![InFlightUntil::default(); nodes],
+            uncounted_rounds: vec![0; nodes],
+            // `None` is less than any timeout.
+            fixed_timeout: detectors.iter().map(FailureDetector::fixed_timeout).min().flatten(),
+            max_delay: detectors.iter().map(FailureDetector::max_delay).fold(Span::LONGEST, Span::min),
+            messages: 0,
+            link_seconds: 0.0,
+            receivers: Vec::new(),
+            links: Vec::new(),
+            rounds: Rounds::default(),
+        }
+    }
+}
+
+impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
+    /// If the event is a timer whose rounds can be counted, counts them, sets the timer again and returns true.
+    #[inline(always)]
+    pub(super) fn try_fast_path(&mut self, event: &EventOf<T>) -> bool {
+        self.state.fast_path.is_some()
+            && matches!(event, ScheduledEvent::Timer { .. } | ScheduledEvent::PeriodicTimer(_))
+            && self.skip_timer(*event).is_some()
+    }
+
+    #[inline(never)]
+    fn skip_timer(&mut self, mut event: EventOf<T>) -> Option<()> {
+        let (sender, generation, timer) = match event {
+            ScheduledEvent::Timer { node_index, generation, timer } => (node_index, generation, timer),
+            ScheduledEvent::PeriodicTimer(number) => {
+                let periodic = self.state.periodic_timers.separate_timer(number);
+                (periodic.node_index, periodic.generation, periodic.timer)
+            }
+            _ => return None,
+        };
+        if self.state.generation_if_up(sender) != Some(generation) || !self.state.acts_as_usual(sender) {
+            return None;
+        }
+        let mut exchange = self.exchange(sender, timer)?;
+        if let ScheduledEvent::PeriodicTimer(_) = event {
+            exchange.due = self.state.now;
+        }
+        let mut fast_path = self.state.fast_path.take()?;
+        let next = self.count_unless_futile(&mut fast_path, sender, exchange);
+        self.state.fast_path = Some(fast_path);
+        let RoundStart { time, due } = next?;
+        if let ScheduledEvent::Timer { timer, .. } = &mut event {
+            *timer = self.topology.postpone(&mut self.nodes[sender.as_usize()], *timer, due);
+        }
+        self.state.schedule(time, event);
+        Some(())
+    }
+
+    /// Asks the topology which exchange a timer starts.
+    fn exchange(&mut self, sender: NodeIndex, timer: T::Timer) -> Option<Exchange> {
+        let SimulationState { fast_path, node_order, node_states, run, now, .. } = &mut self.state;
+        let state_of = |node| {
+            let index = node_order.index_of(node).as_usize();
+            node_states[index].is_up().then(|| &self.nodes[index])
+        };
+        let (me, state) = (node_order.node_at(sender), &self.nodes[sender.as_usize()]);
+        let view = ClusterView { me, state, state_of: &state_of, cluster: run.cluster, now: *now };
+        let receivers = &mut fast_path.as_mut()?.receivers;
+        receivers.clear();
+        self.topology.exchange(&view, timer, receivers)
+    }
+
+    /// Counts a stretch. Tries less often where that keeps failing, for example with high packet loss.
+    fn count_unless_futile(
+        &mut self,
+        fast_path: &mut FastPath<'a>,
+        sender: NodeIndex,
+        exchange: Exchange,
+    ) -> Option<RoundStart> {
+        let member = if self.state.node_order.is_member(sender) {
+            sender
+        } else {
+            self.state.node_order.index_of(exchange.jitter_of)
+        };
+        let uncounted = fast_path.uncounted_rounds[member.as_usize()];
+        let is_worth_trying = uncounted < RETRY_EVERY / 4 || uncounted.is_multiple_of(RETRY_EVERY);
+        let next = is_worth_trying.then(|| self.count_stretch(fast_path, sender, exchange)).flatten();
+        let is_long = next.is_some_and(|next| next.time > self.state.now + exchange.period.interval.times(4));
+        fast_path.uncounted_rounds[member.as_usize()] = if is_long { 0 } else { uncounted.wrapping_add(1) };
+        next
+    }
+
+    /// Counts as many rounds as possible. Returns the start of the next one, or `None` if none was counted.
+    fn count_stretch(
+        &mut self,
+        fast_path: &mut FastPath<'a>,
+        sender: NodeIndex,
+        exchange: Exchange,
+    ) -> Option<RoundStart> {
+        let mut stretch = self.state.find_stretch(fast_path, sender, exchange)?;
+        let FastPath { links, rounds, .. } = fast_path;
+        let mut batch = 1;
+        for _ in 0..MAX_BATCHES {
+            batch = (batch * BATCH_GROWTH).min(MAX_BATCH.div_ceil(links.len()));
+            stretch.advance(batch, links, rounds, &mut self.state.detectors);
+            if rounds.sent.is_empty() {
+                break;
+            }
+            let messages = self.state.count_messages(sender, &exchange, links, rounds);
+            fast_path.messages += messages;
+            self.state.events += messages;
+            if exchange.protocol_timeout.is_some() {
+                for node in links.iter().filter(|link| link.is_up).map(|link| link.receiver).chain([sender]) {
+                    let mut context = self.state.node_context(node);
+                    self.topology.on_rounds_counted(&mut self.nodes[node.as_usize()], &mut context, rounds);
+                }
+            }
+            if rounds.sent.len() < batch || stretch.next.time >= stretch.until {
+                break;
+            }
+        }
+        let (detectors, _, mut scheduler) = self.state.detectors_and_scheduler();
+        for (quiet, arrived) in links.iter().filter_map(|link| link.pair.zip(link.last_heartbeat)) {
+            for detector in &mut *detectors {
+                scheduler.check_deadline(
+                    detector.id,
+                    quiet.pair,
+                    detector.check_after_counting(quiet, arrived),
+                );
+            }
+        }
+        let length = stretch.next.time - self.state.now;
+        fast_path.link_seconds += length.seconds() * links.len() as f64;
+        (length > Span::ZERO).then_some(stretch.next)
+    }
+}
+
+impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
+    /// Remembers that the event queue contains a message until `time`.
+    #[inline(always)]
+    pub(super) fn note_in_flight(&mut self, from: NodeIndex, to: NodeIndex, time: Time) {
+        if let Some(fast_path) = &mut self.fast_path {
+            let sent = &mut fast_path.in_flight[from.as_usize()].sent;
+            *sent = time.max(*sent);
+            let received = &mut fast_path.in_flight[to.as_usize()].received;
+            *received = time.max(*received);
+        }
+    }
+
+    /// Whether no fault affects how a node sends and receives.
+    fn acts_as_usual(&self, node: NodeIndex) -> bool {
+        let mut node_state = self.node_states[node.as_usize()];
+        if self.properties.application_message.is_none() {
+            node_state.set(NodeFlag::ApplicationPaused, false);
+        }
+        node_state.is_unimpaired()
+    }
+
+    /// The stretch that begins now, if all links of the exchange are quiet.
+    fn find_stretch(
+        &self,
+        fast_path: &mut FastPath<'a>,
+        sender: NodeIndex,
+        exchange: Exchange,
+    ) -> Option<Stretch> {
+        let now = self.now;
+        let end = if self.is_measuring() { self.run.end.just_after() } else { self.run.count_from };
+        let mut until = end.min(self.peak_load.horizon(now)).min(fast_path.fault_times.next(sender, now));
+        let no_deadline = RoundDeadline { first: Time::NEVER, after_previous: Span::LONGEST };
+        let mut deadline = exchange.protocol_timeout.unwrap_or(no_deadline);
+        deadline.after_previous =
+            deadline.after_previous.min(fast_path.fixed_timeout.unwrap_or(Span::LONGEST));
+        fast_path.links.clear();
+        for (position, receiver) in (0..).zip(&fast_path.receivers) {
+            let receiver = self.node_order.index_of(*receiver);
+            let link = self.quiet_link(fast_path, [sender, receiver], &exchange, position)?;
+            until = until.min(fast_path.fault_times.next(receiver, now));
+            if let Some(pair) = link.pair.filter(|_| link.is_up) {
+                let deadlines = self.detectors.iter().map(|detector| detector.deadline_of(pair));
+                deadline.first = deadlines.fold(deadline.first, Time::min);
+            }
+            fast_path.links.push(link);
+        }
+        let (node, buffers) = (*fast_path.receivers.first()?, &mut fast_path.rounds.receivers);
+        buffers.resize_with(fast_path.links.len(), || ReceiverRounds {
+            node,
+            arrived: Vec::new(),
+            replied: Vec::new(),
+        });
+        buffers.iter_mut().zip(&fast_path.receivers).for_each(|(buffer, node)| buffer.node = *node);
+        let jitter_stream = self.run.cluster.random_stream_id(exchange.jitter_of);
+        let timeout = exchange.reply.and_then(|reply| reply.timeout);
+        Some(Stretch {
+            exchange,
+            jitter: self.run.random_streams.of(RandomPurpose::Jitter).by_time(jitter_stream, 0),
+            next: RoundStart { time: now, due: exchange.due },
+            until,
+            max_duration: fast_path.max_delay.min(timeout.unwrap_or(Span::LONGEST)),
+            deadline,
+            detectors_learn: fast_path.fixed_timeout.is_none(),
+        })
+    }
+
+    /// The link to the receiver at this position, if it is quiet.
+    fn quiet_link(
+        &self,
+        fast_path: &FastPath<'_>,
+        [sender, receiver]: [NodeIndex; 2],
+        exchange: &Exchange,
+        position: u32,
+    ) -> Option<QuietLink<'a>> {
+        let receiver_state = &self.node_states[receiver.as_usize()];
+        let is_up = receiver_state.is_up();
+        if is_up && !self.acts_as_usual(receiver) || receiver_state.has(NodeFlag::RefusesConnections) {
+            return None;
+        }
+        let is_busy = |from: NodeIndex, to: NodeIndex| {
+            // With a timeout of its own, a protocol can also be affected by messages to third nodes.
+            fast_path.in_flight[from.as_usize()].sent >= self.now
+                && (fast_path.in_flight[to.as_usize()].received >= self.now
+                    || exchange.protocol_timeout.is_some())
+        };
+        if is_busy(sender, receiver) || exchange.reply.is_some() && is_busy(receiver, sender) {
+            return None;
+        }
+        let sender_observes =
+            exchange.reply.is_some_and(|reply| reply.meaning != ReplyMeaning::Acknowledgement);
+        let [observer, subject] = if sender_observes { [sender, receiver] } else { [receiver, sender] };
+        let mut pair = None;
+        if is_up || sender_observes {
+            for detector in &self.detectors {
+                pair = Some(detector.quiet_pair(
+                    &self.node_order,
+                    IndexPair { observer, subject },
+                    is_up,
+                    self.now,
+                )?);
+            }
+        }
+        let outward = self.stable_link(sender, receiver, exchange.kind, position)?;
+        let back = match exchange.reply {
+            Some(reply) if is_up => Some(self.stable_link(receiver, sender, reply.kind, 0)?),
+            _ => None,
+        };
+        Some(QuietLink { receiver, is_up, outward, back, pair, last_heartbeat: None })
+    }
+
+    fn stable_link(
+        &self,
+        from: NodeIndex,
+        to: NodeIndex,
+        kind: usize,
+        position: u32,
+    ) -> Option<StableLink<'a>> {
+        let ends = [from, to].map(|node| self.node_order.node_at(node));
+        if self.partitions().blocks(ends[0], ends[1]) {
+            return None;
+        }
+        self.network.stable_link(ends, self.link(from, to), kind, position)
+    }
+
+    /// Adds the messages of these rounds to the statistics. Returns how many there are.
+    fn count_messages(
+        &mut self,
+        sender: NodeIndex,
+        exchange: &Exchange,
+        links: &[QuietLink<'_>],
+        rounds: &Rounds,
+    ) -> u64 {
+        let (count, bytes) = (rounds.sent.len() as u64, self.properties.message_bytes);
+        if self.is_measuring() {
+            self.count_load(sender, &rounds.sent, links.len() as u32);
+            for (link, times) in links.iter().zip(&rounds.receivers) {
+                self.traffic.count_sent(exchange.kind, bytes + exchange.extra_bytes, &rounds.sent);
+                if !link.is_up {
+                    self.traffic.lost[exchange.kind] += count;
+                    continue;
+                }
+                self.traffic.delivered[exchange.kind] += count;
+                self.count_load(link.receiver, &times.arrived, 1 + u32::from(exchange.reply.is_some()));
+                if let Some(reply) = exchange.reply {
+                    self.traffic.count_sent(reply.kind, bytes, &times.arrived);
+                    self.traffic.delivered[reply.kind] += count;
+                    self.count_load(sender, &times.replied, 1);
+                }
+            }
+        }
+        rounds.receivers.iter().map(|times| count + times.replied.len() as u64).sum()
+    }
+}

@@ -1,0 +1,74 @@
+//! What can interfere with an exchange: planned faults, and earlier messages that are still in flight.
+
+use std::collections::BTreeMap;
+
+use crate::engine::node_order::{NodeIndex, NodeOrder};
+use crate::engine::time::Time;
+use crate::engine::traits::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget, PauseScope};
+
+/// The times at which faults start or end.
+pub(super) struct FaultTimes {
+    /// Faults that affect only one node and its links, sorted.
+    of_nodes: Vec<(NodeIndex, Time)>,
+    /// All other faults, sorted.
+    of_cluster: Vec<Time>,
+}
+
+impl FaultTimes {
+    /// Pauses of the application are left out unless a message `needs_application`.
+    pub(super) fn new(
+        faults: &[(Time, FaultEvent)],
+        node_order: &NodeOrder,
+        needs_application: bool,
+    ) -> FaultTimes {
+        let mut times = FaultTimes { of_nodes: Vec::new(), of_cluster: Vec::new() };
+        let mut active = BTreeMap::new();
+        for (time, event) in faults {
+            let fault = match event {
+                FaultEvent::Begin { fault_id, target, effect } => {
+                    Some(*active.entry(fault_id).or_insert((target, effect)))
+                }
+                FaultEvent::End { fault_id } => active.remove(fault_id),
+            };
+            match fault {
+                Some((_, FaultEffect::Pause(pause)))
+                    if pause.scope == PauseScope::Application && !needs_application =>
+                {
+                    ()
+                }
+                Some((FaultTarget::Node(node), effect)) if !names_other_nodes(effect) => {
+                    times.of_nodes.push((node_order.index_of(*node), *time));
+                }
+                _ => times.of_cluster.push(*time),
+            }
+        }
+        times.of_nodes.sort_unstable();
+        times
+    }
+
+    /// The first time after `now` at which a fault can affect this node.
+    pub(super) fn next(&self, node: NodeIndex, now: Time) -> Time {
+        let own = self.of_nodes.get(self.of_nodes.partition_point(|fault| *fault <= (node, now)));
+        let own = own.filter(|(affected, _)| *affected == node).map_or(Time::NEVER, |(_, time)| *time);
+        let other = self.of_cluster.get(self.of_cluster.partition_point(|time| *time <= now));
+        other.map_or(own, |other| own.min(*other))
+    }
+}
+
+fn names_other_nodes(effect: &FaultEffect) -> bool {
+    match effect {
+        FaultEffect::Partition(partition) => !partition.sides.is_empty(),
+        FaultEffect::Degradation(degradation) => degradation.links != DegradedLinks::ToAndFrom(Vec::new()),
+        FaultEffect::Crash { .. }
+        | FaultEffect::Pause(_)
+        | FaultEffect::SlowProcessing(_)
+        | FaultEffect::ClockDrift { .. } => false,
+    }
+}
+
+/// Until when the event queue contains messages from and to a node.
+#[derive(Clone, Copy, Default)]
+pub(super) struct InFlightUntil {
+    pub(super) sent: Time,
+    pub(super) received: Time,
+}

@@ -1,0 +1,294 @@
+//! Calculates the rounds of one exchange, and reports their heartbeats to the detectors.
+
+use crate::engine::exchange::{Exchange, PeriodStart, ReplyMeaning, RoundDeadline, Rounds};
+use crate::engine::monitoring::{FailureDetector, QuietPair};
+use crate::engine::network::StableLink;
+use crate::engine::node_order::NodeIndex;
+use crate::engine::rng::RandomByTime;
+use crate::engine::time::{Span, Time};
+use crate::engine::traits::{Detector, HeartbeatArrival};
+
+/// The link to one receiver.
+pub(super) struct QuietLink<'a> {
+    pub(super) receiver: NodeIndex,
+    /// Whether the receiver is up.
+    pub(super) is_up: bool,
+    pub(super) outward: StableLink<'a>,
+    /// Set if the receiver replies.
+    pub(super) back: Option<StableLink<'a>>,
+    /// `None` if the observer is down.
+    pub(super) pair: Option<QuietPair>,
+    /// When the last counted heartbeat arrives.
+    pub(super) last_heartbeat: Option<Time>,
+}
+
+/// The start of a round.
+#[derive(Clone, Copy)]
+pub(super) struct RoundStart {
+    pub(super) time: Time,
+    /// The same without jitter.
+    pub(super) due: Time,
+}
+
+/// A stretch of time in which nothing interferes with an exchange.
+pub(super) struct Stretch {
+    pub(super) exchange: Exchange,
+    pub(super) jitter: RandomByTime,
+    /// The first round that is not counted yet.
+    pub(super) next: RoundStart,
+    /// All messages and timers of a counted round come before this time.
+    pub(super) until: Time,
+    /// A counted round takes less time than this.
+    pub(super) max_duration: Span,
+    /// The earliest of the timeouts that are known in advance.
+    pub(super) deadline: RoundDeadline,
+    /// Whether a detector needs every heartbeat, and not only the last one.
+    pub(super) detectors_learn: bool,
+}
+
+impl Stretch {
+    /// Calculates up to `max` rounds, and reports them to the detectors. Stops before the first round that may matter.
+    pub(super) fn advance<D: Detector>(
+        &mut self,
+        max: usize,
+        links: &mut [QuietLink<'_>],
+        rounds: &mut Rounds,
+        detectors: &mut [FailureDetector<D>],
+    ) {
+        let mut count = self.calculate(max, links, rounds);
+        if self.detectors_learn {
+            count = (0..count)
+                .take_while(|round| self.report_if_in_time(*round, links, rounds, detectors))
+                .count();
+        } else if let Some(last) = count.checked_sub(1) {
+            make_exact(last, links, rounds);
+            self.report(last, links, rounds, detectors);
+        }
+        if count > 0 {
+            self.report_misses(links, &rounds.sent[..count], detectors);
+            self.deadline.first = rounds.sent[count - 1] + self.deadline.after_previous;
+            self.next = self.start_after(count, rounds);
+        }
+        rounds.sent.truncate(count);
+        for receiver in &mut rounds.receivers {
+            receiver.arrived.truncate(count);
+            receiver.replied.truncate(count);
+        }
+    }
+
+    /// Calculates when messages are sent and arrive. Returns how many rounds are complete in time. `rounds.sent` also
+    /// contains the start of the round after them.
+    fn calculate(&self, max: usize, links: &[QuietLink<'_>], rounds: &mut Rounds) -> usize {
+        rounds.sent.clear();
+        rounds.sent.push(self.next.time);
+        match self.exchange.period_start {
+            PeriodStart::Reply | PeriodStart::Announcement => {
+                _ = self.calculate_round_by_round(max, links, rounds)
+            }
+            PeriodStart::Due | PeriodStart::AfterSending(_) => {
+                self.calculate_link_by_link(max, links, rounds)
+            }
+        }
+        let in_time = links.iter().zip(&rounds.receivers).map(|(link, receiver)| {
+            self.rounds_in_time(
+                &rounds.sent,
+                if link.back.is_some() { &receiver.replied } else { &receiver.arrived },
+            )
+        });
+        in_time.min().unwrap_or(0)
+    }
+
+    /// For a schedule that does not depend on replies.
+    fn calculate_link_by_link(&self, max: usize, links: &[QuietLink<'_>], rounds: &mut Rounds) {
+        let (mut start, period) = (self.next, self.exchange.period);
+        let intervals_left = (self.until - start.time).nanos() / period.interval.nanos();
+        let max = (intervals_left + 1).min(max as u64) as usize;
+        if self.is_regular() {
+            rounds.sent.extend((0..max).map(|_| {
+                start.time += period.interval;
+                start.time
+            }));
+        } else {
+            rounds.sent.extend((0..max).map(|_| {
+                start = self.following(start);
+                start.time
+            }));
+        }
+        let is_exact = self.detectors_learn || self.exchange.protocol_timeout.is_some();
+        let mut sent = &rounds.sent[..max];
+        for (link, receiver) in links.iter().zip(&mut rounds.receivers) {
+            // The latency of a reply depends on the exact time at which it is sent.
+            link.outward.arrivals(sent, is_exact || link.back.is_some(), &mut receiver.arrived);
+            sent = &sent[..receiver.arrived.len()];
+            match &link.back {
+                Some(back) => back.arrivals(&receiver.arrived, is_exact, &mut receiver.replied),
+                None => receiver.replied.clear(),
+            }
+        }
+    }
+
+    /// For a schedule that waits for a reply. Returns `None` if it has stopped at a message that does not arrive.
+    fn calculate_round_by_round(
+        &self,
+        max: usize,
+        links: &[QuietLink<'_>],
+        rounds: &mut Rounds,
+    ) -> Option<()> {
+        for receiver in &mut rounds.receivers {
+            receiver.arrived.clear();
+            receiver.replied.clear();
+        }
+        let Exchange { period, period_start, .. } = self.exchange;
+        let mut sent = self.next.time;
+        while rounds.sent.len() <= max && sent < self.until {
+            let (mut arrived, mut first_reply) = (sent, Time::NEVER);
+            for (link, receiver) in links.iter().zip(&mut rounds.receivers) {
+                arrived = (!link.outward.loses(sent)).then(|| link.outward.arrival(sent))?;
+                receiver.arrived.push(arrived);
+                if let Some(back) = &link.back {
+                    let replied = (!back.loses(arrived)).then(|| back.arrival(arrived))?;
+                    receiver.replied.push(replied);
+                    first_reply = first_reply.min(replied);
+                }
+            }
+            sent = if first_reply == Time::NEVER {
+                let timeout = sent + self.probe_timeout()?;
+                self.with_jitter(timeout + period.interval, timeout.just_after())
+            } else if period_start == PeriodStart::Announcement {
+                first_reply + period.draw(self.jitter.at(arrived))
+            } else {
+                self.with_jitter(first_reply + period.interval, first_reply)
+            };
+            rounds.sent.push(sent);
+        }
+        Some(())
+    }
+
+    /// Whether rounds start exactly one interval apart.
+    fn is_regular(&self) -> bool {
+        let Exchange { period, period_start, .. } = self.exchange;
+        period_start == PeriodStart::Due && period.jitter.is_none() && self.next.time == self.next.due
+    }
+
+    /// The start of the next round, for a schedule that does not depend on replies.
+    #[inline(always)]
+    fn following(&self, start: RoundStart) -> RoundStart {
+        let period = &self.exchange.period;
+        let (due, now) = match self.exchange.period_start {
+            PeriodStart::AfterSending(delay) => (start.time + delay + period.interval, start.time + delay),
+            _ => (period.next_due(start.due, start.time), start.time),
+        };
+        RoundStart { time: self.with_jitter(due, now), due }
+    }
+
+    #[inline(always)]
+    fn with_jitter(&self, due: Time, now: Time) -> Time {
+        self.exchange.period.with_jitter(due, now, || self.jitter.at(now))
+    }
+
+    /// The start of the round after the first `count`.
+    fn start_after(&self, count: usize, rounds: &Rounds) -> RoundStart {
+        let Exchange { period, period_start, .. } = self.exchange;
+        let time = rounds.sent[count];
+        // Other schedules use the due time only to tell their timers apart.
+        if period_start != PeriodStart::Due || self.is_regular() {
+            return RoundStart { time, due: time };
+        }
+        let due = rounds.sent[..count].iter().fold(self.next.due, |due, sent| period.next_due(due, *sent));
+        RoundStart { time, due }
+    }
+
+    /// How many rounds end before the next one starts, before a timeout expires, and before the stretch ends.
+    fn rounds_in_time(&self, sent: &[Time], ends: &[Time]) -> usize {
+        let (mut deadline, mut count) = (self.deadline.first, 0);
+        for ((sent, next_sent), end) in sent.iter().zip(&sent[1..]).zip(ends) {
+            if end >= next_sent || *end > deadline || *end >= *sent + self.max_duration {
+                break;
+            }
+            deadline = *sent + self.deadline.after_previous;
+            count += 1;
+        }
+        let timeout = self.exchange.reply.and_then(|reply| reply.timeout).unwrap_or_default();
+        let count = sent[..count].partition_point(|sent| (*sent + timeout).just_after() < self.until);
+        ends[..count].partition_point(|end| *end < self.until)
+    }
+
+    fn probe_timeout(&self) -> Option<Span> {
+        self.exchange.reply.filter(|reply| reply.meaning == ReplyMeaning::Response)?.timeout
+    }
+
+    /// The heartbeat of a round on the link with this number.
+    #[inline(always)]
+    fn heartbeat(&self, round: usize, link: usize, rounds: &Rounds) -> HeartbeatArrival {
+        let receiver = &rounds.receivers[link];
+        let (first_sent, first_arrived) = (rounds.sent[round], receiver.arrived[round]);
+        let (exchange_started, sent, arrived) = match self.exchange.reply.map(|reply| reply.meaning) {
+            None | Some(ReplyMeaning::Acknowledgement) => (first_sent, first_sent, first_arrived),
+            Some(ReplyMeaning::Response) => (first_sent, first_arrived, receiver.replied[round]),
+            Some(ReplyMeaning::Heartbeat) => (first_arrived, first_arrived, receiver.replied[round]),
+        };
+        HeartbeatArrival { sent, arrived, counts_from: arrived, exchange_started }
+    }
+
+    /// Reports the heartbeats of a round if all of them are in time for all detectors.
+    fn report_if_in_time<D: Detector>(
+        &self,
+        round: usize,
+        links: &mut [QuietLink<'_>],
+        rounds: &Rounds,
+        detectors: &mut [FailureDetector<D>],
+    ) -> bool {
+        let is_in_time = links.iter().enumerate().all(|(number, link)| {
+            let Some(pair) = link.pair.filter(|_| link.is_up) else { return true };
+            let arrived = self.heartbeat(round, number, rounds).arrived;
+            detectors.iter().all(|detector| arrived <= detector.deadline_of(pair))
+        });
+        if is_in_time {
+            self.report(round, links, rounds, detectors);
+        }
+        is_in_time
+    }
+
+    #[inline]
+    fn report<D: Detector>(
+        &self,
+        round: usize,
+        links: &mut [QuietLink<'_>],
+        rounds: &Rounds,
+        detectors: &mut [FailureDetector<D>],
+    ) {
+        for (number, link) in links.iter_mut().enumerate() {
+            let Some(pair) = link.pair.filter(|_| link.is_up) else { continue };
+            let heartbeat = self.heartbeat(round, number, rounds);
+            let announced = (self.exchange.period_start == PeriodStart::Announcement)
+                .then(|| rounds.sent[round + 1] - rounds.receivers[number].replied[round]);
+            detectors.iter_mut().for_each(|detector| detector.heartbeat_counted(pair, heartbeat, announced));
+            link.last_heartbeat = Some(heartbeat.arrived);
+        }
+    }
+
+    /// Reports the probes of nodes that are down.
+    fn report_misses<D: Detector>(
+        &self,
+        links: &[QuietLink<'_>],
+        sent: &[Time],
+        detectors: &mut [FailureDetector<D>],
+    ) {
+        let Some(timeout) = self.probe_timeout() else { return };
+        for pair in links.iter().filter(|link| !link.is_up).filter_map(|link| link.pair) {
+            for detector in &mut *detectors {
+                detector.misses_counted(pair, sent.iter().map(|sent| *sent + timeout));
+            }
+        }
+    }
+}
+
+/// Replaces the rough arrival time of the last message of a round.
+fn make_exact(round: usize, links: &[QuietLink<'_>], rounds: &mut Rounds) {
+    for (link, receiver) in links.iter().zip(&mut rounds.receivers) {
+        match &link.back {
+            Some(back) => receiver.replied[round] = back.arrival(receiver.arrived[round]),
+            None => receiver.arrived[round] = link.outward.arrival(rounds.sent[round]),
+        }
+    }
+}
