@@ -165,11 +165,13 @@ impl<D: Detector> FailureDetector<D> {
         arrival: HeartbeatArrival,
         mut schedule_check: impl FnMut(IndexPair, Time),
     ) -> bool {
+        let mut any_marked = false;
         for position in 0..self.tables.tables[observer.as_usize()].untrusted.len() {
             let table = &mut self.tables.tables[observer.as_usize()];
             let subject = table.untrusted[position];
             let number = node_order.node_at(subject).index();
             if number.checked_sub(first as usize).and_then(|mark| marked.get(mark)) == Some(&true) {
+                any_marked = true;
                 table.row.take(&self.policy.detector, number); // Only the `WatchedSubject` counts for now.
                 let pair = IndexPair { observer, subject };
                 if let Some(time) = self.record_heartbeat(
@@ -183,7 +185,7 @@ impl<D: Detector> FailureDetector<D> {
                 }
             }
         }
-        self.restore_trusted(node_order, observer)
+        any_marked && self.restore_trusted(node_order, observer)
     }
 
     /// Moves subjects that are trusted again back to the row. Returns whether there were any.

@@ -1,12 +1,19 @@
 //! Gossip with digests: a digest, a reply with newer entries and a list of wanted entries, and a delta with those.
 //!
-//! A digest contains the heartbeat counters of all members. A reply starts with the number of wanted members,
-//! followed by their ids, and then pairs of member and counter. A delta has the same format without wanted members.
+//! The payload of a digest is the table of its sender. That of a delta is a table in which entries that are not sent are
+//! zero. A reply has one word per member that says whether its entry is wanted, followed by such a table.
 
-use super::{CHUNK, Gossip, Message};
+use std::cmp::Ordering;
+
+use super::counters::{Counters, counter_in};
+use super::{Gossip, Message};
 use crate::engine::cluster::NodeId;
-use crate::engine::time::Time;
 use crate::engine::traits::{Context, PayloadId};
+
+/// What a reply says about an entry.
+const SAME: u16 = 0;
+const WANTED: u16 = 1;
+const INCLUDED: u16 = 2;
 
 /// How many entries a message has, in three bytes. This keeps messages small, and is enough because every member has
 /// a table of all others.
@@ -27,79 +34,46 @@ impl EntryCount {
 
 /// Replies to a digest with the entries that are newer here, and a list of those that are newer there.
 pub(super) fn reply_to_digest(
-    counters: &mut [u32],
-    outgoing: &mut Vec<u32>,
+    counters: &mut Counters,
     context: &mut impl Context<Gossip>,
     from: NodeId,
     theirs: PayloadId,
 ) {
-    let me = context.me().index();
-    outgoing.clear();
-    outgoing.push(0);
-    let theirs = context.payload(theirs);
+    let (me, members, theirs) = (context.me().index(), counters.members(), context.payload(theirs));
     // After a restart, the others know a higher counter of this member. It continues from there.
-    counters[me] = counters[me].max(theirs[me]);
-    let both = || counters.iter().zip(theirs).zip(0..);
-    outgoing.extend(both().filter(|((mine, theirs), _)| theirs > mine).map(|(_, member)| member));
-    let wanted = outgoing.len() - 1;
-    outgoing[0] = wanted as u32;
-    for ((mine, _), member) in both().filter(|((mine, theirs), _)| mine > theirs) {
-        outgoing.extend([member, *mine]);
-    }
-    let newer = (outgoing.len() - 1 - wanted) / 2;
-    let payload_id = context.store_payload(outgoing);
-    context.send(from, Message::DigestReply(EntryCount::new(wanted + newer), payload_id));
-}
-
-/// Merges the entries of a reply or a delta. Returns how many entries the sender wants.
-pub(super) fn merge_entries(
-    counters: &mut [u32],
-    context: &mut impl Context<Gossip>,
-    payload_id: PayloadId,
-    sent: Time,
-) -> usize {
-    let me = context.me().index();
-    let wanted = context.payload(payload_id)[0] as usize;
-    let mut position = 1 + wanted;
-    let mut newer = [false; CHUNK];
-    for (chunk, counters) in counters.chunks_mut(CHUNK).enumerate() {
-        let first = chunk * CHUNK;
-        let newer = &mut newer[..counters.len()];
-        newer.fill(false);
-        let mut any_newer = false;
-        // Entries are sorted by member.
-        while let Some([member, count]) = context.payload(payload_id).get(position..position + 2)
-            && let Some(mine) = counters.get_mut(*member as usize - first)
-        {
-            let is_newer = count > mine && *member as usize != me;
-            newer[*member as usize - first] = is_newer;
-            any_newer |= is_newer;
-            *mine = (*mine).max(*count);
-            position += 2;
-        }
-        if any_newer {
-            context.heartbeats_received(first as u32, newer, sent);
-        }
-    }
-    wanted
+    counters.set(me, counters.get(me).max(counter_in(theirs, members, me)));
+    let mark = |member| match counters.get(member).cmp(&counter_in(theirs, members, member)) {
+        Ordering::Less => WANTED,
+        Ordering::Equal => SAME,
+        Ordering::Greater => INCLUDED,
+    };
+    let marks: Vec<u16> = (0..members).map(mark).collect();
+    let entries = marks.iter().filter(|mark| **mark != SAME).count();
+    let newer = marked_entries(counters, &marks, INCLUDED);
+    let payload_id = context.store_payload(&[marks, newer].concat());
+    context.send(from, Message::DigestReply(EntryCount::new(entries), payload_id));
 }
 
 /// Sends the entries that the other member wants, if any.
-pub(super) fn send_requested_entries(
-    counters: &[u32],
-    outgoing: &mut Vec<u32>,
+pub(super) fn send_wanted_entries(
+    counters: &Counters,
     context: &mut impl Context<Gossip>,
     to: NodeId,
-    (payload_id, wanted): (PayloadId, usize),
+    reply: PayloadId,
 ) {
-    if wanted == 0 {
-        return;
+    let marks = &context.payload(reply)[..counters.members()];
+    let wanted = marks.iter().filter(|mark| **mark == WANTED).count();
+    if wanted > 0 {
+        let payload_id = context.store_payload(&marked_entries(counters, marks, WANTED));
+        context.send(to, Message::Delta(EntryCount::new(wanted), payload_id));
     }
-    outgoing.clear();
-    outgoing.push(0);
-    for member in &context.payload(payload_id)[1..=wanted] {
-        outgoing.extend([*member, counters[*member as usize]]);
+}
+
+/// A table with only the entries that have the mark `selected`.
+fn marked_entries(counters: &Counters, marks: &[u16], selected: u16) -> Vec<u16> {
+    let mut table = counters.words().to_vec();
+    for words in table.chunks_mut(marks.len()) {
+        words.iter_mut().zip(marks).for_each(|(word, mark)| *word *= u16::from(*mark == selected));
     }
-    let payload_id = context.store_payload(outgoing);
-    context.send(to, Message::Delta(EntryCount::new(wanted), payload_id));
+    table
 }

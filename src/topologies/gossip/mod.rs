@@ -6,11 +6,13 @@
 //! special node, and packet loss hardly matters. But each message contains the table of all members, or a digest of
 //! it.
 
+mod counters;
 mod digests;
 mod partners;
 
 use serde::{Deserialize, Serialize};
 
+use counters::Counters;
 use digests::EntryCount;
 use partners::{Partners, Seeds};
 
@@ -74,11 +76,9 @@ impl Word for ExcludedPartners {}
 #[derive(Debug)]
 pub struct MemberState {
     /// The highest known counter of each member. My own is the number of rounds.
-    counters: Vec<u32>,
+    counters: Counters,
     /// The partners of this round, and the members that are never chosen.
     partners: Partners,
-    /// A buffer for the entries of a reply or a delta.
-    outgoing: Vec<u32>,
 }
 
 /// The messages.
@@ -146,7 +146,7 @@ impl Gossip {
     }
 
     /// The message that a member sends to the partners of a round.
-    fn first_message(&self, context: &mut impl Context<Self>, counters: &[u32]) -> Message {
+    fn first_message(&self, context: &mut impl Context<Self>, counters: &[u16]) -> Message {
         match self.exchange {
             Exchange::Push => Message::Table(context.store_payload(counters)),
             Exchange::PushPull => Message::TableExchange(context.store_payload(counters)),
@@ -155,23 +155,18 @@ impl Gossip {
         }
     }
 
-    /// Takes over all higher counters, and reports their members as alive.
+    /// Takes over all higher counters, and reports their members as alive. The table begins at `offset` in the payload.
     fn merge_table(
-        counters: &mut [u32],
+        counters: &mut Counters,
         context: &mut impl Context<Self>,
-        payload_id: PayloadId,
+        (payload_id, offset): (PayloadId, usize),
         sent: Time,
     ) {
         let me = context.me().index();
         let mut newer = [false; CHUNK];
-        for (chunk, mine) in counters.chunks_mut(CHUNK).enumerate() {
-            let first = chunk * CHUNK;
-            let theirs = &context.payload(payload_id)[first..first + mine.len()];
-            let newer = &mut newer[..mine.len()];
-            for ((mine, theirs), newer) in mine.iter_mut().zip(theirs).zip(newer.iter_mut()) {
-                *newer = *theirs > *mine;
-                *mine = (*mine).max(*theirs);
-            }
+        for first in (0..counters.members()).step_by(CHUNK) {
+            let newer = &mut newer[..CHUNK.min(counters.members() - first)];
+            counters.merge(&context.payload(payload_id)[offset..], first, newer);
             // After a restart, the others know a higher counter of this member. It continues from there.
             if let Some(mine) = me.checked_sub(first).and_then(|position| newer.get_mut(position)) {
                 *mine = false;
@@ -185,7 +180,7 @@ impl Topology for Gossip {
     type Node = MemberState;
     type Message = Message;
     type Timer = RoundTimer;
-    type PayloadItem = u32;
+    type PayloadItem = u16;
 
     fn properties(&self, _: Cluster) -> Properties {
         Properties {
@@ -239,10 +234,10 @@ impl Topology for Gossip {
         let (me, members) = (context.me(), context.cluster().members);
         context.watch_all();
         self.heartbeat_schedule.start(context, me, RoundTimer);
-        let mut counters = vec![0; members as usize];
+        let mut counters = Counters::new(members as usize);
         // After a restart, the counter continues from the clock, so that it is higher than before.
-        counters[me.index()] = (context.now().nanos() / self.heartbeat_schedule.interval.nanos()) as u32;
-        MemberState { counters, partners: Partners::new(me, self.fanout), outgoing: Vec::new() }
+        counters.set(me.index(), (context.now().nanos() / self.heartbeat_schedule.interval.nanos()) as u32);
+        MemberState { counters, partners: Partners::new(me, self.fanout) }
     }
 
     fn on_timer(
@@ -253,9 +248,9 @@ impl Topology for Gossip {
     ) {
         let me = context.me();
         self.heartbeat_schedule.on_timer(context, me, due_time, RoundTimer);
-        let MemberState { counters, partners, .. } = state;
-        counters[me.index()] += 1;
-        let message = self.first_message(context, counters);
+        let MemberState { counters, partners } = state;
+        counters.set(me.index(), counters.get(me.index()) + 1);
+        let message = self.first_message(context, counters.words());
         let mut random = context.random_at_this_time(RandomPurpose::PeerChoice, me);
         partners.select(self.fanout, self.members, |bound| random.below(bound));
         for partner in partners.drawn() {
@@ -278,29 +273,20 @@ impl Topology for Gossip {
         sent: Time,
         message: Message,
     ) {
-        let MemberState { counters, outgoing, .. } = state;
+        let counters = &mut state.counters;
         match message {
-            Message::Digest(theirs) => {
-                return digests::reply_to_digest(counters, outgoing, context, from, theirs);
-            }
+            Message::Digest(theirs) => digests::reply_to_digest(counters, context, from, theirs),
             Message::DigestReply(_, payload_id) => {
-                let wanted = digests::merge_entries(counters, context, payload_id, sent);
-                return digests::send_requested_entries(
-                    counters,
-                    outgoing,
-                    context,
-                    from,
-                    (payload_id, wanted),
-                );
+                Gossip::merge_table(counters, context, (payload_id, self.members as usize), sent);
+                digests::send_wanted_entries(counters, context, from, payload_id);
             }
-            Message::Delta(_, payload_id) => _ = digests::merge_entries(counters, context, payload_id, sent),
-            Message::Table(payload_id) | Message::TableExchange(payload_id) => {
-                Gossip::merge_table(counters, context, payload_id, sent)
-            }
+            Message::Table(payload_id)
+            | Message::TableExchange(payload_id)
+            | Message::Delta(_, payload_id) => Gossip::merge_table(counters, context, (payload_id, 0), sent),
             Message::TableRequest => {}
         }
         if let Message::TableExchange(_) | Message::TableRequest = message {
-            let table = Message::Table(context.store_payload(counters));
+            let table = Message::Table(context.store_payload(counters.words()));
             context.send(from, table);
         }
     }
@@ -348,8 +334,8 @@ impl Gossip {
         let partners = self.partners_per_round();
         let messages = partners * (1.0 + self.replies_per_message());
         let entries = f64::from(cluster.members);
-        let bytes = entries * size_of::<u32>() as f64;
-        // Entries of replies and deltas also contain the member.
+        let bytes = entries * size_of::<u16>() as f64;
+        // Replies also say which entries are wanted.
         let payload_bytes = if self.exchange == Exchange::Digests { 2.0 * bytes } else { bytes };
         let directions = match self.exchange {
             Exchange::Push | Exchange::Pull => 1.0,

@@ -19,21 +19,21 @@ fn config(exchange: Exchange) -> Gossip {
 }
 
 /// A member that knows these counters.
-fn with_counters(config: &Gossip, counters: [u32; 4]) -> (Recorder<u32>, MemberState) {
+fn with_counters(config: &Gossip, counters: [u32; 4]) -> (Recorder<u16>, MemberState) {
     let mut member = Recorder::new(CLUSTER, ME);
     let mut state = config.start(&mut member);
-    state.counters.copy_from_slice(&counters);
+    (0..).zip(counters).for_each(|(number, counter)| state.counters.set(number, counter));
     member.take_output();
     (member, state)
 }
 
 #[test]
 fn a_member_watches_all_others_and_starts_its_rounds() {
-    let mut member = Recorder::<u32>::new(CLUSTER, ME);
+    let mut member = Recorder::<u16>::new(CLUSTER, ME);
     let state = config(Exchange::Push).start(&mut member);
     let expected = "watch all others\nwake at 0s and every 1s for RoundTimer(DueTime(Time(0)))";
     assert_eq!(member.take_output(), expected);
-    assert_eq!(state.counters, [0; 4]);
+    assert_eq!(state.counters.words(), [0; 4]);
 }
 
 #[test]
@@ -61,7 +61,7 @@ fn higher_counters_are_merged_and_count_as_heartbeats() {
     let payload_id = member.payload_id(&[8, 2, 5, 9]);
     config.on_message(&mut state, member.at(50), NodeId(0), Time::ZERO, Message::Table(payload_id));
     assert_eq!(member.take_output(), "heartbeats from n0 n3, sent 0s");
-    assert_eq!(state.counters, [8, 3, 5, 9]);
+    assert_eq!(state.counters.words(), [8, 3, 5, 9]);
 }
 
 #[test]
@@ -78,9 +78,9 @@ fn a_table_exchange_and_a_request_are_answered_with_the_merged_table() {
 
 #[test]
 fn after_a_restart_the_counter_continues_from_the_clock() {
-    let mut member = Recorder::<u32>::new(CLUSTER, ME);
+    let mut member = Recorder::<u16>::new(CLUSTER, ME);
     let state = config(Exchange::Push).start(member.at(42_500));
-    assert_eq!(state.counters, [0, 42, 0, 0]);
+    assert_eq!(state.counters.words(), [0, 42, 0, 0]);
 }
 
 #[test]
@@ -93,26 +93,27 @@ fn a_reply_to_a_digest_contains_newer_entries_and_requests_the_others() {
     let digest = member.payload_id(&[8, 2, 5, 9]);
     config.on_message(&mut state, member.at(3_050), NodeId(3), Time::ZERO, Message::Digest(digest));
     // It requests n0 and n3, and sends its own newer entry. No heartbeat has been received yet.
-    let expected = "to n3: DigestReply(EntryCount([3, 0, 0]), PayloadId(2)) with [2, 0, 3, 1, 4]";
+    let expected = "to n3: DigestReply(EntryCount([3, 0, 0]), PayloadId(2)) with [1, 2, 0, 1, 0, 4, 0, 0]";
     assert_eq!(member.take_output(), expected);
-    assert_eq!(state.counters, [7, 4, 5, 6]);
+    assert_eq!(state.counters.words(), [7, 4, 5, 6]);
 }
 
 #[test]
 fn newer_entries_of_a_reply_are_merged_and_requested_ones_are_sent() {
     let config = config(Exchange::Digests);
     let (mut member, mut state) = with_counters(&config, [7, 3, 5, 6]);
-    let reply = member.payload_id(&[2, 1, 2, 0, 9, 3, 8]);
+    let reply = member.payload_id(&[2, 1, 1, 2, 9, 0, 0, 8]);
     let message = Message::DigestReply(EntryCount::new(4), reply);
     config.on_message(&mut state, member.at(50), NodeId(3), Time::ZERO, message);
-    let expected = "heartbeats from n0 n3, sent 0s\nto n3: Delta(EntryCount([2, 0, 0]), PayloadId(1)) with [0, 1, 3, 2, 5]";
+    let expected =
+        "heartbeats from n0 n3, sent 0s\nto n3: Delta(EntryCount([2, 0, 0]), PayloadId(1)) with [0, 3, 5, 0]";
     assert_eq!(member.take_output(), expected);
-    assert_eq!(state.counters, [9, 3, 5, 8]);
+    assert_eq!(state.counters.words(), [9, 3, 5, 8]);
     // Without a request there is no delta.
-    let reply = member.payload_id(&[0, 2, 5]);
+    let reply = member.payload_id(&[0, 0, 2, 0, 0, 0, 6, 0]);
     let message = Message::DigestReply(EntryCount::new(1), reply);
     config.on_message(&mut state, member.at(60), NodeId(3), Time::ZERO, message);
-    assert_eq!(member.take_output(), "");
+    assert_eq!(member.take_output(), "heartbeats from n2, sent 0s");
 }
 
 #[test]
@@ -120,11 +121,11 @@ fn a_delta_ends_the_exchange() {
     let config = config(Exchange::Digests);
     let (mut member, mut state) = with_counters(&config, [7, 3, 5, 6]);
     // n1 is the member itself. A higher counter from before a restart is no heartbeat, but it continues from there.
-    let delta = member.payload_id(&[0, 0, 9, 1, 12, 2, 4]);
+    let delta = member.payload_id(&[9, 12, 4, 0]);
     let message = Message::Delta(EntryCount::new(3), delta);
     config.on_message(&mut state, member.at(50), NodeId(3), Time::ZERO, message);
     assert_eq!(member.take_output(), "heartbeats from n0, sent 0s");
-    assert_eq!(state.counters, [9, 12, 5, 6]);
+    assert_eq!(state.counters.words(), [9, 12, 5, 6]);
 }
 
 #[test]

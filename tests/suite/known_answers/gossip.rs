@@ -3,7 +3,11 @@
 //! An observer declares a member dead one timeout after it received its last heartbeat. So the time of the
 //! declaration less the timeout shows when that heartbeat arrived: at half of the observers and at all.
 
+use hbsim::config::{Document, FileLoader};
+use hbsim::engine::simulation::RunControl;
 use hbsim::metrics::RunRecord;
+use hbsim::runner::ScenarioRunner;
+use hbsim::scenario::Scenario;
 
 use super::calculations::gossip_reference::Gossip;
 use super::calculations::push_rounds::PushRounds;
@@ -118,4 +122,27 @@ fn gossip_with_random_phases() {
 #[ignore = "long: run by .ci/nightly"]
 fn gossip_with_random_phases_all_rows() {
     random_phases(&RANDOM_PHASES).close();
+}
+
+/// Tables store 16 bits of each counter and of each arrival's number. Both run out after 65,536 rounds.
+#[test]
+fn crashes_are_detected_as_fast_after_many_rounds() {
+    for exchange in ["push", "digests"] {
+        let text = format!(
+            "duration = '70100s'\ncluster.nodes = 4\ndetector = {{ kind = 'timeout', timeout = '5s' }}\n\
+             topology = {{ kind = 'gossip', exchange = '{exchange}' }}\n\
+             faults = [{{ kind = 'crash', nodes = 'n0', at = '70000s', for = '10s' }}, \
+             {{ kind = 'crash', nodes = 'n1', at = '70020s' }}]"
+        );
+        let document = Document::parse("long.toml", &text).expect("it is TOML");
+        let scenario = Scenario::read(&document, FileLoader::default()).expect("it is valid");
+        let runner = ScenarioRunner { scenario: &scenario, by_second: false };
+        let run = runner.run(0, &RunControl::default()).expect("nothing stops it");
+        let times = super::experiment::detection_times(std::slice::from_ref(&run));
+        assert!(
+            times.len() == 2 && times.iter().all(|time| (4.0..5.1).contains(time)),
+            "{exchange}: {times:?}"
+        );
+        assert_eq!(run.outcome.wrong_opinions_total(), 0, "{exchange}");
+    }
 }

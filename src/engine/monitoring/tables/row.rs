@@ -8,8 +8,8 @@ use crate::engine::traits::{Detector, HeartbeatArrival};
 
 /// The histories of all subjects of one observer, by the id of the subject.
 ///
-/// If a deadline depends only on the last heartbeat, the row stores the number of the last arrival in 4 bytes
-/// instead of a history. That halves the memory, and memory bandwidth limits the speed for tables of 10,000
+/// If a deadline depends only on the last heartbeat, the row stores the number of the last arrival in 2 bytes
+/// instead of a history. Memory bandwidth limits the speed for tables of 10,000
 /// nodes.
 pub(super) enum HistoryRow<M> {
     /// The detector's history of each subject.
@@ -20,22 +20,24 @@ pub(super) enum HistoryRow<M> {
 
 /// The last arrivals, and which of them last included each subject.
 pub(super) struct ArrivalLog {
-    last: Vec<u32>,
+    last: Vec<u16>,
     log: VecDeque<HeartbeatArrival>,
     /// The number of the first arrival in `log`. Earlier ones are not needed any more.
-    first: u32,
+    first: u16,
     started: Time,
 }
 
 /// No heartbeat was received yet.
-const NO_ARRIVAL: u32 = 0;
+const NO_ARRIVAL: u16 = 0;
 /// The subject is suspected or dead, or is the observer itself.
-const NOT_IN_ROW: u32 = u32::MAX;
+const NOT_IN_ROW: u16 = u16::MAX;
+/// Each subject can refer to another arrival. With more members, too few numbers would be left for new arrivals.
+const MAX_MEMBERS_FOR_LOG: u32 = 60_000;
 
 impl<M> HistoryRow<M> {
     /// Bytes for each subject.
     pub(super) fn bytes_per_entry(only_last_heartbeat: bool) -> usize {
-        if only_last_heartbeat { size_of::<u32>() } else { size_of::<M>() }
+        if only_last_heartbeat { size_of::<u16>() } else { size_of::<M>() }
     }
 
     /// An observer starts to watch all members but itself (`me`).
@@ -45,7 +47,7 @@ impl<M> HistoryRow<M> {
         (members, me): (u32, usize),
         now: Time,
     ) -> HistoryRow<M> {
-        let mut row = if in_order && detector.has_fixed_timeout() {
+        let mut row = if in_order && detector.has_fixed_timeout() && members <= MAX_MEMBERS_FOR_LOG {
             let last = vec![NO_ARRIVAL; members as usize];
             HistoryRow::Arrivals(ArrivalLog { last, log: VecDeque::new(), first: 1, started: now })
         } else {
@@ -98,7 +100,7 @@ impl<M> HistoryRow<M> {
             HistoryRow::Arrivals(arrivals) => {
                 let number = arrivals.number_of(arrival);
                 for (last, marked) in arrivals.last[first..first + marked.len()].iter_mut().zip(marked) {
-                    let mask = u32::from(*marked).wrapping_neg();
+                    let mask = u16::from(*marked).wrapping_neg();
                     *last ^= (*last ^ number) & mask;
                 }
             }
@@ -129,8 +131,8 @@ impl<M> HistoryRow<M> {
             HistoryRow::Arrivals(arrivals) => {
                 // Arrivals are ordered by time, and so are their deadlines.
                 let is_overdue =
-                    |number: u32| detector.deadline(&arrivals.history_of(detector, number)) < now;
-                let logged = arrivals.log.len() as u32;
+                    |number: u16| detector.deadline(&arrivals.history_of(detector, number)) < now;
+                let logged = arrivals.log.len() as u16;
                 let overdue = (0..logged).find(|slot| !is_overdue(arrivals.first + slot)).unwrap_or(logged);
                 let first_in_time =
                     if is_overdue(NO_ARRIVAL) { arrivals.first + overdue } else { NO_ARRIVAL };
@@ -157,7 +159,7 @@ impl<M> HistoryRow<M> {
         match self {
             HistoryRow::Histories(histories) => histories[subject] = history,
             HistoryRow::Arrivals(arrivals) => {
-                arrivals.last[subject] = arrivals.first + arrivals.log.len() as u32 - 1
+                arrivals.last[subject] = arrivals.first + arrivals.log.len() as u16 - 1
             }
         }
     }
@@ -165,14 +167,33 @@ impl<M> HistoryRow<M> {
 
 impl ArrivalLog {
     /// The number of the current arrival.
-    fn number_of(&mut self, arrival: HeartbeatArrival) -> u32 {
+    fn number_of(&mut self, arrival: HeartbeatArrival) -> u16 {
         if self.log.back() != Some(&arrival) {
+            if self.first + self.log.len() as u16 == NOT_IN_ROW {
+                self.renumber();
+            }
             self.log.push_back(arrival);
         }
-        self.first + self.log.len() as u32 - 1
+        self.first + self.log.len() as u16 - 1
     }
 
-    fn history_of<D: Detector>(&self, detector: &D, number: u32) -> D::History {
+    /// The numbers have run out. Keeps the arrivals that subjects refer to, and numbers them from 1.
+    #[cold]
+    fn renumber(&mut self) {
+        let mut used = self.last.clone();
+        used.retain(|number| ![NO_ARRIVAL, NOT_IN_ROW].contains(number));
+        used.sort_unstable();
+        used.dedup();
+        self.log = used.iter().map(|number| self.log[usize::from(number - self.first)]).collect();
+        self.first = 1;
+        for number in &mut self.last {
+            if let Ok(position) = used.binary_search(number) {
+                *number = self.first + position as u16;
+            }
+        }
+    }
+
+    fn history_of<D: Detector>(&self, detector: &D, number: u16) -> D::History {
         if number == NOT_IN_ROW {
             return detector.start(Time::AFTER_ANY_RUN);
         }
@@ -183,10 +204,10 @@ impl ArrivalLog {
         history
     }
 
-    fn forget_before(&mut self, number: u32) {
+    fn forget_before(&mut self, number: u16) {
         let count = (number.saturating_sub(self.first) as usize).min(self.log.len());
         self.log.drain(..count);
-        self.first += count as u32;
+        self.first += count as u16;
     }
 }
 
