@@ -302,7 +302,7 @@ impl<E: Copy> ChunkArena<E> {
         while remaining > 0 {
             let count = remaining.min(CHUNK);
             let start = chunk as usize * CHUNK;
-            opened.extend_from_slice(&self.cells[start..start + count]);
+            opened.extend(self.cells[start..start + count].iter().copied());
             remaining -= count;
             chunk = self.release(chunk);
         }

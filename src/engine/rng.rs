@@ -80,6 +80,7 @@ impl RandomStreams {
     }
 
     /// The streams for one purpose.
+    #[inline]
     pub fn of(self, purpose: RandomPurpose) -> RandomSource {
         RandomSource { key: mix(self.root ^ (purpose as u64).wrapping_mul(STEP)) }
     }

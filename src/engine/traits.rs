@@ -192,6 +192,7 @@ pub trait Context<T: Topology + ?Sized> {
     /// Random numbers for `about` at this time.
     fn random_at(&self, purpose: RandomPurpose, about: NodeId, at: Time) -> Random;
     /// Random numbers for `about` at the present time.
+    #[inline]
     fn random_at_this_time(&self, purpose: RandomPurpose, about: NodeId) -> Random {
         self.random_at(purpose, about, self.now())
     }

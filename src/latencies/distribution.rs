@@ -71,7 +71,13 @@ impl LatencyDistribution {
 impl Latency for LatencyDistribution {
     #[inline]
     fn sample(&self, stream: &mut Random) -> Span {
-        (self.floor + self.distribution.draw(stream)).min(self.cap.unwrap_or(Span::LONGEST))
+        // The most common distributions are inlined here.
+        let drawn = match &self.distribution {
+            DistributionKind::Constant(constant) => constant.draw(stream),
+            DistributionKind::LogNormal(log_normal) => log_normal.draw(stream),
+            other => other.draw(stream),
+        };
+        (self.floor + drawn).min(self.cap.unwrap_or(Span::LONGEST))
     }
 
     fn add_roughly(&self, random: RandomByTime, times: &mut [Time]) {

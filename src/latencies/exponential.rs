@@ -23,7 +23,6 @@ crate::table! {
 }
 
 impl DelayDistribution for Exponential {
-    #[inline]
     fn draw(&self, stream: &mut Random) -> Span {
         let wait: f64 = Exp1.sample(stream);
         Span::from_seconds(self.mean_seconds * wait)

@@ -30,7 +30,6 @@ crate::table! {
 }
 
 impl DelayDistribution for Gamma {
-    #[inline]
     fn draw(&self, stream: &mut Random) -> Span {
         Span::from_seconds(self.sampler.sample(stream))
     }

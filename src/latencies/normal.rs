@@ -41,7 +41,6 @@ impl Normal {
 }
 
 impl DelayDistribution for Normal {
-    #[inline]
     fn draw(&self, stream: &mut Random) -> Span {
         let z: f64 = StandardNormal.sample(stream);
         // The conversion turns negative values into zero.

@@ -30,7 +30,6 @@ crate::table! {
 }
 
 impl DelayDistribution for Pareto {
-    #[inline]
     fn draw(&self, stream: &mut Random) -> Span {
         // The logarithm of a Pareto variable is exponential.
         let wait: f64 = Exp1.sample(stream);

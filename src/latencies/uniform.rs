@@ -34,7 +34,6 @@ impl Uniform {
 }
 
 impl DelayDistribution for Uniform {
-    #[inline]
     fn draw(&self, stream: &mut Random) -> Span {
         self.min + Span::from_seconds(stream.fraction() * self.width)
     }

@@ -37,7 +37,6 @@ impl Weibull {
 }
 
 impl DelayDistribution for Weibull {
-    #[inline]
     fn draw(&self, stream: &mut Random) -> Span {
         let wait: f64 = Exp1.sample(stream);
         Span::from_seconds(self.scale_seconds * libm::pow(wait, self.power))

@@ -208,7 +208,6 @@ impl<C> FromValue<C> for Column {
 }
 
 impl DelayDistribution for Empirical {
-    #[inline]
     fn draw(&self, stream: &mut Random) -> Span {
         // The high half of the product: uniform over all values, except for one part in 2⁶⁴ / count.
         let index = (u128::from(stream.bits()) * self.delays.len() as u128) >> 64;

@@ -98,7 +98,16 @@ impl Quorum {
         vote: Vote,
     ) {
         let expires = context.now() + self.repeat_interval.times(VOTE_LIFETIME_INTERVALS);
-        self.record_vote(quorum_state, context, (voter, Some(expires)), vote);
+        match quorum_state
+            .votes
+            .get_mut(&vote.subject)
+            .filter(|votes| votes.len() >= self.size as usize)
+            .and_then(|votes| votes.get_mut(&voter))
+        {
+            // Most votes repeat that a node is dead, and the quorum has agreed on that already.
+            Some(expiry) if vote.dead => *expiry = expires,
+            _ => self.record_vote(quorum_state, context, (voter, Some(expires)), vote),
+        }
     }
 
     /// Removes expired votes. Returns my own votes, which must be repeated.

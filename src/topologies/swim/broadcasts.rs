@@ -3,7 +3,6 @@
 use std::cmp::Reverse;
 
 use super::messages::Update;
-use crate::engine::cluster::NodeId;
 
 /// The maximum number of updates in one message: about as many as memberlist fits into a packet of 1400 bytes.
 pub(super) const MAX_UPDATES: usize = 32;
@@ -15,6 +14,8 @@ pub(super) struct BroadcastQueue {
     queue: Vec<Broadcast>,
     /// How many updates were ever added.
     added: u32,
+    /// A buffer for the updates of one message.
+    taken: Vec<Update>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -43,43 +44,24 @@ impl BroadcastQueue {
 
     /// Takes the updates for one message. Those that were sent least often come first, then the newest. An update
     /// that was sent `limit` times leaves the queue.
-    pub(super) fn take_updates(&mut self, limit: u32) -> PiggybackedUpdates {
+    pub(super) fn take_updates(&mut self, limit: u32) -> &[Update] {
         if self.queue.len() > MAX_UPDATES {
             self.queue.sort_unstable_by_key(|broadcast| (broadcast.transmits, Reverse(broadcast.number)));
         }
-        let mut taken = PiggybackedUpdates { updates: [EMPTY_UPDATE; MAX_UPDATES], count: 0 };
-        for (broadcast, slot) in self.queue.iter_mut().zip(&mut taken.updates) {
-            *slot = broadcast.update;
+        self.taken.clear();
+        for broadcast in self.queue.iter_mut().take(MAX_UPDATES) {
+            self.taken.push(broadcast.update);
             broadcast.transmits += 1;
-            taken.count += 1;
         }
         self.queue.retain(|broadcast| broadcast.transmits < limit);
-        taken
+        &self.taken
     }
 }
-
-/// The updates in one message, without allocation.
-pub(super) struct PiggybackedUpdates {
-    updates: [Update; MAX_UPDATES],
-    count: usize,
-}
-
-impl PiggybackedUpdates {
-    pub(super) fn updates(&self) -> &[Update] {
-        &self.updates[..self.count]
-    }
-}
-
-const EMPTY_UPDATE: Update = Update {
-    member: NodeId(0),
-    reported_by: NodeId(0),
-    status: super::messages::MemberStatus::Alive,
-    incarnation: 0,
-};
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::engine::cluster::NodeId;
     use crate::topologies::swim::messages::MemberStatus;
 
     fn update(member: u32, status: MemberStatus) -> Update {
@@ -87,7 +69,7 @@ mod tests {
     }
 
     fn take(broadcasts: &mut BroadcastQueue, limit: u32) -> Vec<u32> {
-        broadcasts.take_updates(limit).updates().iter().map(|update| update.member.0).collect()
+        broadcasts.take_updates(limit).iter().map(|update| update.member.0).collect()
     }
 
     #[test]
@@ -110,7 +92,7 @@ mod tests {
         broadcasts.take_updates(2);
         broadcasts.add(update(1, MemberStatus::Dead));
         for _ in 0..2 {
-            assert_eq!(broadcasts.take_updates(2).updates(), [update(1, MemberStatus::Dead)]);
+            assert_eq!(broadcasts.take_updates(2), [update(1, MemberStatus::Dead)]);
         }
         assert!(broadcasts.is_empty());
     }

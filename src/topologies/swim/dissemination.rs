@@ -42,7 +42,7 @@ impl Swim {
         }
     }
 
-    #[cold]
+    #[inline(never)]
     fn send_with_updates(
         &self,
         state: &mut MemberState,
@@ -52,8 +52,8 @@ impl Swim {
     ) {
         let piggybacked =
             state.broadcasts.take_updates(retransmit_limit(self.retransmit_mult, state.members));
-        let payload_id = context.store_payload(piggybacked.updates());
-        context.send(to, message.with_updates(payload_id, piggybacked.updates().len()));
+        let payload_id = context.store_payload(piggybacked);
+        context.send(to, message.with_updates(payload_id, piggybacked.len()));
     }
 
     /// Spreads an update with the next messages, and with the next gossip.

@@ -212,7 +212,7 @@ impl Swim {
                 state.recount_members(members, self.gossip_to_dead, context.now());
             }
             let stream = context.random_at_this_time(RandomPurpose::PeerChoice, me);
-            return self.pick_members(state, context, stream, 1, is_not_dead).members().first().copied();
+            return candidates(me, members, stream).find(|member| is_not_dead(state, *member));
         }
         for _ in 0..others {
             if state.cursor.position == others {
@@ -236,7 +236,7 @@ impl Swim {
         &self,
         state: &MemberState,
         context: &impl Context<Self>,
-        mut stream: Random,
+        stream: Random,
         count: u32,
         accepts: impl Fn(&MemberState, NodeId) -> bool,
     ) -> PickedMembers {
@@ -244,11 +244,10 @@ impl Swim {
         let others = members - 1;
         let mut picked = PickedMembers { members: [me; MAX_PICKED as usize], count: 0 };
         let count = count.min(others) as usize;
-        // The same number of attempts as in memberlist.
-        let mut attempts = 3 * u64::from(members);
-        while picked.count < count && attempts > 0 {
-            attempts -= 1;
-            let member = other_member(me, stream.below(others));
+        let mut candidates = candidates(me, members, stream);
+        while picked.count < count
+            && let Some(member) = candidates.next()
+        {
             if !picked.members().contains(&member) && accepts(state, member) {
                 picked.members[picked.count] = member;
                 picked.count += 1;
@@ -256,6 +255,12 @@ impl Swim {
         }
         picked
     }
+}
+
+/// Random members other than `me`, as many as memberlist tries.
+#[inline]
+fn candidates(me: NodeId, members: u32, mut stream: Random) -> impl Iterator<Item = NodeId> {
+    (0..3 * u64::from(members)).map(move |_| other_member(me, stream.below(members - 1)))
 }
 
 /// The member at this position in the list of all members without `me`.
