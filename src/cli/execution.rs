@@ -55,6 +55,15 @@ impl<'a> Execution<'a> {
     ) -> Result<Execution<'a>, CliError> {
         let mut execution = Execution::new(experiment, Journal::in_memory(), Some(options));
         execution.shard = shard.unwrap_or(Shard::ALL);
+        if let (Some(report), Some(folder)) = (&options.output.report, &options.output.out)
+            && report.starts_with(folder)
+        {
+            return Err(CliError::InvalidInput(format!(
+                "error: --report {} is inside the folder of --out, which is replaced as a whole\n  = put the report \
+                 beside the folder",
+                printable(&report.to_string_lossy())
+            )));
+        }
         execution.report = options.output.report.as_deref().map(create_report).transpose()?;
         match (&options.output.out, shard) {
             (None, _) => {}
@@ -121,7 +130,7 @@ impl<'a> Execution<'a> {
         let name = printable(&path.to_string_lossy());
         if path.exists() && !self.options.is_some_and(|options| options.resume) {
             return Err(CliError::InvalidInput(format!(
-                "error: {name} contains finished runs of an interrupted command\n  = use --resume to continue, or delete \
+                "error: {name} is left from an interrupted command\n  = use --resume to continue, or delete \
                  the file to start again"
             )));
         }
@@ -145,8 +154,8 @@ impl<'a> Execution<'a> {
         Ok(())
     }
 
-    /// With `--resume`, finished results are not simulated again. Results of another experiment are only replaced with
-    /// `--replace`.
+    /// With `--resume`, finished results are not simulated again. The same holds with `--budget`, which could replace
+    /// them by fewer runs. Results of another experiment are only replaced with `--replace`.
     fn use_earlier_results(&mut self, target: &Path) -> Result<(), CliError> {
         let records = target.join(RECORDS);
         let Some(options) = self.options.filter(|_| records.is_file()) else { return Ok(()) };
@@ -160,7 +169,9 @@ impl<'a> Execution<'a> {
                  --replace",
                 printable(&target.to_string_lossy())
             ))),
-            (None, Some(mut journal)) if options.resume => Ok(self.journal.import(&mut journal)?),
+            (None, Some(mut journal)) if options.resume || options.budget.is_some() => {
+                Ok(self.journal.import(&mut journal)?)
+            }
             _ => Ok(()),
         }
     }
@@ -216,8 +227,10 @@ impl<'a> Execution<'a> {
             )));
         }
         let resume = if options.output.out.is_some() { "; --resume adds the others" } else { "" };
+        // With `--precision`, there can be more runs than were planned.
+        let of_planned = if finished < planned { format!(" of {planned}") } else { String::new() };
         print_to_stderr(format_args!(
-            "note: stopped after {budget} with {finished} of {planned} {what}{resume}"
+            "note: stopped after {budget} with {finished}{of_planned} {what}{resume}"
         ));
         Ok(())
     }

@@ -107,7 +107,7 @@ fn a_journal_is_not_used_without_resume() {
     assert_eq!(output.code, Some(2));
     assert_eq!(
         output.stderr,
-        "error: out.journal contains finished runs of an interrupted command\n  = use --resume to continue, or delete the \
+        "error: out.journal is left from an interrupted command\n  = use --resume to continue, or delete the \
          file to start again\n"
     );
     assert!(fs::read(&path).expect("the journal") == records[..records.len() / 2]);
