@@ -15,6 +15,15 @@ mod programs;
 mod push;
 mod swim;
 
+/// The event queue of hbsim, for W4. A dependency on hbsim would compile all of it a second time.
+#[path = "../../src/engine"]
+#[allow(dead_code)]
+mod engine {
+    pub mod event_queue;
+    pub mod rng;
+    pub mod time;
+}
+
 use std::env;
 use std::error::Error;
 use std::io;

@@ -6,13 +6,13 @@ mod table;
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-use hbsim::engine::event_queue::Queue;
-use hbsim::engine::time::Time;
 use rand::SeedableRng;
 use rand::rngs::SmallRng;
 use rand_distr::{Distribution, Exp1};
 use serde_json::json;
 
+use crate::engine::event_queue::Queue;
+use crate::engine::time::Time;
 use crate::measure;
 pub use table::compare;
 
