@@ -9,16 +9,13 @@
 //! sequentially, while a binary heap would access log₂ n scattered places. All slots share one arena of
 //! chunks, so memory is proportional to the number of waiting events.
 
-use std::cmp::Ordering;
-use std::collections::BinaryHeap;
-
 use super::time::Time;
 
 /// Events, ordered by time.
 pub struct Queue<E> {
     /// The start of the open slot.
     base: u64,
-    /// The end of the open slot, exclusive. Events scheduled before it go to `scheduled_late`.
+    /// The end of the open slot, exclusive.
     opened_until: u64,
     /// The events of the open slot, in the order in which they were scheduled.
     opened: Vec<QueueEntry<E>>,
@@ -28,9 +25,6 @@ pub struct Queue<E> {
     cursor: usize,
     /// How many low bits of an entry of `order` hold the index.
     index_bits: u32,
-    /// Events that were scheduled into the open slot after it was opened.
-    scheduled_late: BinaryHeap<LateEntry<E>>,
-    late_pushes: u64,
     /// `LEVELS × SLOTS` slots, lowest level first.
     slots: Vec<QueueSlot>,
     /// One bit for each slot, set if it contains events.
@@ -48,7 +42,7 @@ const INDEX_BITS: u32 = 12;
 /// How many events a slot of this level can have to be sorted as a whole. Larger slots are distributed.
 ///
 /// Sorting thousands of events is faster than distributing them. But events that are scheduled into an open
-/// slot go through a binary heap, so slots that cover a long time are opened only with few events. In the
+/// slot are sorted in one by one, so slots that cover a long time are opened only with few events. In the
 /// longest ones, the time and the index do not fit into 64 bits.
 const fn sortable(level: usize) -> usize {
     match level {
@@ -90,8 +84,6 @@ impl<E: Copy> Queue<E> {
             order: Vec::new(),
             cursor: 0,
             index_bits: INDEX_BITS,
-            scheduled_late: BinaryHeap::new(),
-            late_pushes: 0,
             slots: vec![QueueSlot::default(); LEVELS * SLOTS],
             occupied: [[0; SLOTS / 64]; LEVELS],
             arena: ChunkArena { cells: Vec::new(), next: Vec::new(), free: NO_CHUNK },
@@ -99,13 +91,44 @@ impl<E: Copy> Queue<E> {
     }
 
     /// Schedules `event` at `time`, which must not be before the last event that was removed.
-    #[inline]
+    #[inline(always)]
     pub fn push(&mut self, time: Time, event: E) {
         let entry = QueueEntry { time: time.nanos(), event };
         if entry.time < self.opened_until {
-            self.late_pushes += 1;
-            self.scheduled_late.push(LateEntry { entry, order: self.late_pushes });
+            self.insert_opened(entry);
         } else {
+            self.insert(entry);
+        }
+    }
+
+    /// Adds an event to the open slot.
+    #[inline(never)]
+    fn insert_opened(&mut self, entry: QueueEntry<E>) {
+        let index = self.opened.len() as u64;
+        if index >> self.index_bits > 0 {
+            self.close_slot();
+            return self.insert(entry);
+        }
+        self.opened.push(entry);
+        let key = (entry.time - self.base) << self.index_bits | index;
+        let earlier = self.order[self.cursor..].partition_point(|other| *other < key);
+        let position = self.cursor + earlier;
+        // Moves the earlier or the later events, whichever are fewer.
+        if self.cursor > 0 && earlier < self.order.len() - position {
+            self.order.copy_within(self.cursor..position, self.cursor - 1);
+            self.order[position - 1] = key;
+            self.cursor -= 1;
+        } else {
+            self.order.insert(position, key);
+        }
+    }
+
+    /// The open slot is full. Distributes its remaining events over the lower levels.
+    #[cold]
+    fn close_slot(&mut self) {
+        self.opened_until = self.base;
+        while self.cursor < self.order.len() {
+            let entry = self.take_opened();
             self.insert(entry);
         }
     }
@@ -120,64 +143,38 @@ impl<E: Copy> Queue<E> {
     /// opened.
     #[inline(always)]
     pub fn pop_before(&mut self, limit: Time, on_open: impl FnMut(&E)) -> Option<(Time, E)> {
-        if self.cursor < self.order.len() && self.scheduled_late.is_empty() {
-            return self.pop_opened(limit);
-        }
-        self.pop_slow(limit, on_open)
-    }
-
-    /// Removes the next event of the open slot, which must not be empty.
-    #[inline(always)]
-    fn pop_opened(&mut self, limit: Time) -> Option<(Time, E)> {
-        let time = Time::from_nanos(self.next_opened_time());
-        if time >= limit {
-            return None;
-        }
-        let position = self.order[self.cursor] & ((1 << self.index_bits) - 1);
-        self.cursor += 1;
-        Some((time, self.opened[position as usize].event))
-    }
-
-    fn next_opened_time(&self) -> u64 {
-        self.base + (self.order[self.cursor] >> self.index_bits)
-    }
-
-    /// Removes the earliest event if it may be outside the open slot.
-    #[inline(never)]
-    fn pop_slow(&mut self, limit: Time, on_open: impl FnMut(&E)) -> Option<(Time, E)> {
-        if self.scheduled_late.is_empty() {
-            if !self.open_next_slot(limit.nanos()) {
+        if self.cursor >= self.order.len() {
+            if limit.nanos() <= self.opened_until || !self.open_next_slot(limit.nanos()) {
                 return None;
             }
             self.opened.iter().map(|entry| &entry.event).for_each(on_open);
         }
-        match self.scheduled_late.peek().map(|late| late.entry.time) {
-            // Late events were scheduled after all events of the open slot, so they come first only if they
-            // are strictly earlier.
-            Some(late) if self.cursor == self.order.len() || late < self.next_opened_time() => {
-                self.pop_late(limit)
-            }
-            _ => self.pop_opened(limit),
-        }
+        let time = self.next_opened_time().filter(|time| *time < limit)?;
+        Some((time, self.take_opened().event))
     }
 
-    /// Whether another event is due at `now`, the time of the event that was removed last.
+    /// Directly after an event was removed: whether another one has the same time.
     #[inline(always)]
-    pub fn has_more_at(&self, now: Time) -> bool {
-        self.cursor < self.order.len() && self.next_opened_time() == now.nanos()
-            || self.scheduled_late.peek().is_some_and(|late| late.entry.time == now.nanos())
+    pub fn has_more_at(&self, time: Time) -> bool {
+        self.next_opened_time() == Some(time)
     }
 
     /// Whether no event is waiting.
     pub fn is_empty(&self) -> bool {
-        self.cursor == self.order.len() && self.scheduled_late.is_empty() && self.earliest_slot().is_none()
+        self.cursor == self.order.len() && self.earliest_slot().is_none()
     }
 
-    fn pop_late(&mut self, limit: Time) -> Option<(Time, E)> {
-        let late = self.scheduled_late.peek().filter(|late| late.entry.time < limit.nanos())?;
-        let result = (Time::from_nanos(late.entry.time), late.entry.event);
-        self.scheduled_late.pop();
-        Some(result)
+    #[inline(always)]
+    fn next_opened_time(&self) -> Option<Time> {
+        self.order.get(self.cursor).map(|key| Time::from_nanos(self.base | key.wrapping_shr(self.index_bits)))
+    }
+
+    /// Removes the next event of the open slot, which must not be empty.
+    #[inline(always)]
+    fn take_opened(&mut self) -> QueueEntry<E> {
+        let index = self.order[self.cursor] & !u64::MAX.wrapping_shl(self.index_bits);
+        self.cursor += 1;
+        self.opened[index as usize]
     }
 
     /// Stores an event at the level of the highest byte in which its time differs from the current time.
@@ -192,6 +189,7 @@ impl<E: Copy> Queue<E> {
 
     /// Opens the earliest slot that contains events, unless it starts at `limit` or later. The current time
     /// must not pass `limit`, because earlier events may still be scheduled.
+    #[inline(never)]
     fn open_next_slot(&mut self, limit: u64) -> bool {
         loop {
             // All slots of a lower level are earlier than those of a higher one.
@@ -328,33 +326,6 @@ impl<E: Copy> ChunkArena<E> {
     }
 }
 
-/// An event that was scheduled into the open slot.
-struct LateEntry<E> {
-    entry: QueueEntry<E>,
-    order: u64,
-}
-
-impl<E> Ord for LateEntry<E> {
-    /// Reversed, because `BinaryHeap` returns the greatest item first.
-    fn cmp(&self, other: &Self) -> Ordering {
-        (other.entry.time, other.order).cmp(&(self.entry.time, self.order))
-    }
-}
-
-impl<E> PartialOrd for LateEntry<E> {
-    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
-        Some(self.cmp(other))
-    }
-}
-
-impl<E> PartialEq for LateEntry<E> {
-    fn eq(&self, other: &Self) -> bool {
-        self.cmp(other) == Ordering::Equal
-    }
-}
-
-impl<E> Eq for LateEntry<E> {}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -406,6 +377,19 @@ mod tests {
             compare_with_naive_queue(seed, 800, |bits| 1 << (bits % 60)); // all levels
             compare_with_naive_queue(seed, 800, |bits| if bits % 7 == 0 { 1 << 58 } else { bits % 100 });
         }
+    }
+
+    #[test]
+    fn events_keep_their_order_if_the_open_slot_becomes_full() {
+        let mut queue = Queue::new();
+        let start = 1 << 40;
+        queue.push(Time::from_nanos(start), 0);
+        queue.pop();
+        let mut events: Vec<(Time, u64)> =
+            (0..10_000).map(|event| (Time::from_nanos(start + event * 7919 % 1000), event)).collect();
+        events.iter().for_each(|(time, event)| queue.push(*time, *event));
+        events.sort_unstable();
+        assert!(std::iter::from_fn(|| queue.pop()).eq(events));
     }
 
     #[test]
