@@ -11,7 +11,7 @@ mod tcp;
 
 use std::ops::Range;
 
-use super::rng::mix;
+use super::rng::{Random, RandomByTime, mix};
 use super::time::{Span, Time};
 use super::traits::Latency;
 use crate::config::{TableReader, default, required};
@@ -49,6 +49,22 @@ pub struct LinkModel<'a> {
     pub bursts: Option<BurstLoss>,
     /// Whether lost messages are sent again.
     pub transport: Transport,
+}
+
+/// Draws the latencies of messages.
+pub trait Sampler {
+    /// The latency of one message.
+    fn latency(&self, random: Random) -> Span;
+
+    /// Adds to each time the latency for `random.at(time)`.
+    fn add_exactly(&self, times: &mut [Time], random: RandomByTime) {
+        times.iter_mut().for_each(|time| *time += self.latency(random.at(*time)));
+    }
+
+    /// The same, but it may add more if that is faster. The sum must stay in the same second.
+    fn add_roughly(&self, times: &mut [Time], random: RandomByTime) {
+        self.add_exactly(times, random);
+    }
 }
 
 /// A model for certain links.
@@ -190,7 +206,13 @@ impl MessageKey {
     /// no time reaches.
     #[inline]
     fn stream_index(self) -> u64 {
-        self.time.nanos() ^ u64::from(self.position << 3 | self.kind as u32 & 7).reverse_bits()
+        /// The numbers 0 to 7 with their three bits reversed. Most messages need no more, and this is faster.
+        const REVERSED: [u64; 8] = [0, 4, 2, 6, 1, 5, 3, 7];
+        let position = match REVERSED.get(self.position as usize) {
+            Some(reversed) => reversed << 58,
+            None => u64::from(self.position << 3).reverse_bits(),
+        };
+        self.time.nanos() ^ (REVERSED[self.kind & 7] << 61 | position)
     }
 }
 

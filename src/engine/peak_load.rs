@@ -37,13 +37,14 @@ impl PeakLoad {
     }
 
     /// A node sends or receives so many messages at each of these times.
-    #[inline]
+    #[inline(always)]
     pub(super) fn count(&mut self, node: NodeIndex, times: &[Time], messages: u32) {
         let Some(number) = node.0.checked_sub(self.first_node) else { return };
-        let ring = &mut self.counters[number as usize * self.seconds..][..self.seconds];
-        let (mask, mut peak) = (ring.len() - 1, self.peak);
+        // The indices cannot overflow, and checking that would be a large part of the work.
+        let (start, mask) = ((number as usize).wrapping_mul(self.seconds), self.seconds.wrapping_sub(1));
+        let mut peak = self.peak;
         for time in times {
-            let counter = &mut ring[time.second() as usize & mask];
+            let counter = &mut self.counters[start | time.second() as usize & mask];
             // A counter of an earlier second is smaller, and starts again at zero.
             *counter = (*counter).max(time.second() << 32).wrapping_add(u64::from(messages));
             peak = peak.max(*counter as u32);

@@ -135,6 +135,29 @@ impl Random {
     }
 }
 
+/// A probability that is tested many times. It gives the same results as [`Random::chance`], but faster.
+#[derive(Clone, Copy, Debug)]
+pub struct Chance(u64);
+
+impl Chance {
+    /// Converts a probability.
+    pub fn new(probability: f64) -> Chance {
+        Chance((probability * (1u64 << 53) as f64).ceil() as u64)
+    }
+
+    /// Whether it is above zero.
+    #[inline]
+    pub fn is_possible(self) -> bool {
+        self.0 > 0
+    }
+
+    /// Returns true with this probability.
+    #[inline]
+    pub fn occurs(self, mut random: Random) -> bool {
+        random.bits() >> 11 < self.0
+    }
+}
+
 impl rand::TryRng for Random {
     type Error = Infallible;
 

@@ -141,7 +141,7 @@ pub fn simulate<T: Topology, D: Detector>(
     detectors[0].event_log = run.event_filter.clone().map(|filter| Box::new(EventLog::new(filter)));
     let state = SimulationState::new(topology, properties, run, detectors, !control.no_fast_path);
     let mut simulation = Simulation::start(state);
-    simulation.run(control).then(|| simulation.finish())
+    simulation.run(control).map(|()| simulation.finish())
 }
 
 fn failure_detector<D: Detector>(
@@ -261,8 +261,8 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
         Simulation { topology, nodes, state }
     }
 
-    /// Handles all events. Returns false if the run was stopped.
-    fn run(&mut self, control: &RunControl) -> bool {
+    /// Handles all events. Returns `None` if the run was stopped.
+    fn run(&mut self, control: &RunControl) -> Option<()> {
         let mut reported = Reported::default();
         let mut fault_events = self.state.run.faults.iter();
         let mut next_fault = fault_events.next();
@@ -272,13 +272,17 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
             let next_time = fault_time.min(timer_time);
             // An event in the queue must wait if a fault or a periodic timer is due at the same time.
             if let Some((now, event)) = self.state.next_before(next_time) {
-                self.state.advance(now);
-                if !self.try_fast_path(&event) {
-                    self.handle_event(event);
+                if self.state.queue.has_more_at(now) {
+                    self.handle_simultaneous(now, event, &mut reported, control)?;
+                } else {
+                    self.state.advance(now);
+                    if !self.try_fast_path(event) {
+                        self.handle_event(event);
+                    }
                 }
             } else if next_time > self.state.run.end {
                 reported.update(self.state.events, 1.0, control);
-                return true;
+                return Some(());
             } else if let Some((_, fault_event)) = next_fault.filter(|_| fault_time <= timer_time) {
                 self.state.advance(next_time);
                 self.apply_fault_event(fault_event);
@@ -287,13 +291,45 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
                 self.state.advance(next_time);
                 self.ring_timer_expired(node_index, timer);
             }
-            if self.state.events - reported.events >= EVENTS_BETWEEN_REPORTS {
-                reported.update(self.state.events, self.state.share_done(), control);
-                if control.stop.load(Ordering::Relaxed) {
-                    return false;
-                }
-            }
+            self.report_progress(&mut reported, control)?;
         }
+    }
+
+    /// Handles `first` and all other events that are due `now`. Returns `None` if the run was stopped.
+    #[inline(never)]
+    fn handle_simultaneous(
+        &mut self,
+        now: Time,
+        first: EventOf<T>,
+        reported: &mut Reported,
+        control: &RunControl,
+    ) -> Option<()> {
+        self.state.now = now;
+        self.state.add_simultaneous(first);
+        while let Some(event) = self.state.next_simultaneous() {
+            self.state.advance(now);
+            if !self.try_fast_path(event) {
+                self.handle_delayed_event(event);
+            }
+            self.report_progress(reported, control)?;
+        }
+        Some(())
+    }
+
+    /// Reports the progress from time to time. Returns `None` if the run must stop.
+    #[inline(always)]
+    fn report_progress(&self, reported: &mut Reported, control: &RunControl) -> Option<()> {
+        if self.state.events - reported.events < EVENTS_BETWEEN_REPORTS {
+            return Some(());
+        }
+        reported.update(self.state.events, self.state.share_done(), control);
+        (!control.stop.load(Ordering::Relaxed)).then_some(())
+    }
+
+    /// Handles an event outside the main loop. All callers share one copy of the code.
+    #[inline(never)]
+    fn handle_delayed_event(&mut self, event: EventOf<T>) {
+        self.handle_event(event);
     }
 
     #[inline(always)]

@@ -93,8 +93,8 @@ impl Span {
     /// return longer samples.
     pub fn from_seconds(seconds: f64) -> Span {
         let nanos = seconds * 1e9 + 0.5;
-        // Converting to a signed integer is faster. It turns NaN into 0.
-        Span((nanos as i64).clamp(0, Self::LONGEST.0 as i64) as u64)
+        // NaN becomes 0. Converting to a signed integer is faster.
+        Span(if nanos > 0.0 { nanos.min(Self::LONGEST.0 as f64) as i64 as u64 } else { 0 })
     }
 
     /// The duration in nanoseconds.
@@ -130,7 +130,7 @@ impl Span {
 
     /// Multiplies by a number from 0 to 1.
     pub fn fraction(self, fraction: f64) -> Span {
-        Span((self.0 as f64 * fraction) as u64)
+        Span(((self.0 as i64 as f64 * fraction) as i64).max(0) as u64)
     }
 }
 

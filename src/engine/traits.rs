@@ -13,13 +13,14 @@ pub use super::fault_effect::{
     BlockedDirection, Degradation, DegradedLinks, FaultEffect, FaultEvent, FaultTarget, NetworkPartition,
     PauseEffect, PauseScope, ResumeOrder,
 };
+use super::network::Sampler;
 pub use super::observers::{Authority, ObserverGroup, Watches};
 pub use super::opinion::{Opinion, SuspicionReason};
 pub use super::outcome::ElectionRole;
 pub use super::payloads::PayloadId;
 pub use super::periodic_timers::MissedTimers;
 pub use super::receive_queue::Capacity;
-use super::rng::{Random, RandomByTime, RandomPurpose, RandomStreams};
+use super::rng::{Random, RandomPurpose, RandomStreams};
 use super::time::{Span, Time};
 
 // ---------------------------------------------------------------------------------------------------------
@@ -224,9 +225,9 @@ pub trait Context<T: Topology + ?Sized> {
     fn unwatch(&mut self, subject: NodeId);
     /// Reports a heartbeat of `subject` that was sent at `sent`.
     fn heartbeat_received(&mut self, subject: NodeId, sent: Time);
-    /// Reports the heartbeats of several members that came in one message, sent at `sent`. `members[i]` says whether
-    /// there was one of member `first + i`.
-    fn heartbeats_received(&mut self, first: u32, members: &[bool], sent: Time);
+    /// Reports the heartbeats of several members that came in one message, sent at `sent`. `members[i]` is not zero if
+    /// there was one of member `first + i`. Numbers are faster than `bool` here.
+    fn heartbeats_received(&mut self, first: u32, members: &[u16], sent: Time);
     /// Reports an answer of `subject`, sent at `sent`, to a request that was sent at `requested_at`.
     fn response_received(&mut self, subject: NodeId, requested_at: Time, sent: Time);
     /// Reports that `subject` did not answer in time, which is certain since `since`.
@@ -341,11 +342,8 @@ pub struct FaultContext {
 pub trait Latency: Debug + Send + Sync {
     /// A random latency.
     fn sample(&self, random: &mut Random) -> Span;
-    /// Adds to each time the latency that `sample` gives for `random.at(time)`. To be faster, it may add more, as long
-    /// as the sum stays in the same second.
-    fn add_roughly(&self, random: RandomByTime, times: &mut [Time]) {
-        times.iter_mut().for_each(|time| *time += self.sample(&mut random.at(*time)));
-    }
+    /// The fastest way to get the results of `sample`.
+    fn sampler(&self) -> &dyn Sampler;
     /// The probability that the latency is at most `seconds`.
     fn cdf(&self, seconds: f64) -> f64;
     /// The probability that the latency is longer than `seconds`. The default is exact only down to 10⁻¹⁶, so

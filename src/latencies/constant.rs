@@ -6,6 +6,7 @@ use std::fmt;
 
 use super::DelayDistribution;
 use crate::config::required;
+use crate::engine::network::Sampler;
 use crate::engine::rng::Random;
 use crate::engine::time::Span;
 
@@ -40,6 +41,12 @@ impl DelayDistribution for Constant {
 
     fn capped_mean(&self, limit: f64) -> f64 {
         self.value.seconds().min(limit)
+    }
+}
+
+impl Sampler for Constant {
+    fn latency(&self, _: Random) -> Span {
+        self.value
     }
 }
 

@@ -5,8 +5,9 @@ use std::fmt;
 use super::constant::Constant;
 use super::{DelayDistribution, DistributionKind};
 use crate::config::{FileLoader, TableReader, default, optional};
-use crate::engine::rng::{Random, RandomByTime};
-use crate::engine::time::{Span, Time};
+use crate::engine::network::Sampler;
+use crate::engine::rng::Random;
+use crate::engine::time::Span;
 use crate::engine::traits::Latency;
 
 // `floor` is the time that no message can avoid, such as the speed of light in the fibre. `cap` is where something gives
@@ -71,25 +72,15 @@ impl LatencyDistribution {
 impl Latency for LatencyDistribution {
     #[inline]
     fn sample(&self, stream: &mut Random) -> Span {
-        // The most common distributions are inlined here.
-        let drawn = match &self.distribution {
-            DistributionKind::Constant(constant) => constant.draw(stream),
-            DistributionKind::LogNormal(log_normal) => log_normal.draw(stream),
-            other => other.draw(stream),
-        };
-        (self.floor + drawn).min(self.cap.unwrap_or(Span::LONGEST))
+        (self.floor + self.distribution.draw(stream)).min(self.cap.unwrap_or(Span::LONGEST))
     }
 
-    fn add_roughly(&self, random: RandomByTime, times: &mut [Time]) {
+    fn sampler(&self) -> &dyn Sampler {
         match &self.distribution {
-            DistributionKind::Constant(_) => {
-                let latency = self.sample(&mut random.at(Time::ZERO));
-                times.iter_mut().for_each(|time| *time += latency);
-            }
-            DistributionKind::LogNormal(log_normal) if self.floor == Span::ZERO && self.cap.is_none() => {
-                log_normal.add_roughly(random, times);
-            }
-            _ => times.iter_mut().for_each(|time| *time += self.sample(&mut random.at(*time))),
+            _ if self.floor > Span::ZERO || self.cap.is_some() => self,
+            DistributionKind::Constant(constant) => constant,
+            DistributionKind::LogNormal(log_normal) => log_normal,
+            _ => self,
         }
     }
 
@@ -117,6 +108,12 @@ impl Latency for LatencyDistribution {
 
     fn mean(&self) -> f64 {
         self.capped_mean(f64::INFINITY)
+    }
+}
+
+impl Sampler for LatencyDistribution {
+    fn latency(&self, mut random: Random) -> Span {
+        self.sample(&mut random)
     }
 }
 

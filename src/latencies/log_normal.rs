@@ -14,6 +14,7 @@ use rand_distr::{Distribution, StandardNormal};
 
 use super::{DelayDistribution, capped_share};
 use crate::config::{TableReader, optional};
+use crate::engine::network::Sampler;
 use crate::engine::rng::{Random, RandomByTime};
 use crate::engine::time::{Span, Time};
 use crate::statistics::special::{normal_cdf, normal_quantile};
@@ -71,20 +72,6 @@ impl LogNormal {
         Span::from_seconds(libm::exp2(mu + sigma * z))
     }
 
-    /// Implements [`Latency::add_roughly`](crate::engine::traits::Latency::add_roughly). It adds the same upper bound
-    /// for 98 % of the latencies, which saves the exponential function.
-    pub(super) fn add_roughly(&self, random: RandomByTime, times: &mut [Time]) {
-        const USUAL_Z: f64 = 2.05;
-        const ROUNDING_MARGIN: f64 = 0.001;
-        let bound = self.latency_at(USUAL_Z + ROUNDING_MARGIN);
-        let latest_in_second = Span::SECOND.nanos().saturating_sub(bound.nanos());
-        for time in times {
-            let z: f64 = StandardNormal.sample(&mut random.at(*time));
-            let is_usual = z < USUAL_Z && time.nanos() % Span::SECOND.nanos() < latest_in_second;
-            *time += if is_usual { bound } else { self.latency_at(z) };
-        }
-    }
-
     fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
         let (_, spread) = self.logarithm;
         let help = "for a constant latency write kind = \"constant\"";
@@ -107,7 +94,7 @@ impl LogNormal {
 }
 
 impl DelayDistribution for LogNormal {
-    #[inline]
+    #[inline(always)]
     fn draw(&self, stream: &mut Random) -> Span {
         self.latency_at(StandardNormal.sample(stream))
     }
@@ -133,6 +120,26 @@ impl DelayDistribution for LogNormal {
         let z = (libm::log(limit) - mu) / sigma;
         let mean = libm::exp(mu + 0.5 * sigma * sigma);
         mean * normal_cdf(z - sigma) + capped_share(limit, normal_cdf(-z))
+    }
+}
+
+impl Sampler for LogNormal {
+    #[inline(always)]
+    fn latency(&self, mut random: Random) -> Span {
+        self.draw(&mut random)
+    }
+
+    /// Adds the same upper bound for 98 % of the latencies, which saves the exponential function.
+    fn add_roughly(&self, times: &mut [Time], random: RandomByTime) {
+        const USUAL_Z: f64 = 2.05;
+        const ROUNDING_MARGIN: f64 = 0.001;
+        let bound = self.latency_at(USUAL_Z + ROUNDING_MARGIN);
+        let latest_in_second = Span::SECOND.nanos().saturating_sub(bound.nanos());
+        for time in times {
+            let z: f64 = StandardNormal.sample(&mut random.at(*time));
+            let is_usual = z < USUAL_Z && time.nanos() % Span::SECOND.nanos() < latest_in_second;
+            *time += if is_usual { bound } else { self.latency_at(z) };
+        }
     }
 }
 

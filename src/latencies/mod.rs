@@ -54,7 +54,7 @@ macro_rules! distributions {
 
         #[deny(clippy::missing_trait_methods)] // A method that is not forwarded would be ignored.
         impl DelayDistribution for DistributionKind {
-            #[inline(never)]
+            #[inline]
             fn draw(&self, stream: &mut Random) -> Span {
                 match self { $(Self::$member(distribution) => distribution.draw(stream),)+ }
             }

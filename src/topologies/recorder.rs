@@ -124,8 +124,8 @@ impl<T: Topology> Context<T> for Recorder<T::PayloadItem> {
         RandomStreams::new(1, 0).of(purpose).at(u64::MAX, 0)
     }
 
-    fn heartbeats_received(&mut self, first: u32, members: &[bool], sent: Time) {
-        let received = (first..).zip(members).filter(|(_, received)| **received);
+    fn heartbeats_received(&mut self, first: u32, members: &[u16], sent: Time) {
+        let received = (first..).zip(members).filter(|(_, received)| **received != 0);
         let names: Vec<String> =
             received.map(|(node, _)| self.cluster.name(NodeId(node)).to_string()).collect();
         self.record(format!("heartbeats from {}, sent {sent}", names.join(" ")));

@@ -29,6 +29,9 @@ fn built_in_scenarios_have_the_same_results_and_most_heartbeats_are_counted() {
     for built_in in built_in::all_scenarios() {
         let document = Document::parse(built_in.name, built_in.text).expect("it is TOML");
         let scenario = Scenario::read(&document, built_in.input_files()).expect("it is valid");
+        if !scenario.topology_properties().has_exchanges {
+            continue; // The switch has no effect.
+        }
         let result = compare_both_ways(&scenario, built_in.name);
         let share = result.counted_messages as f64 / result.traffic.sent.iter().sum::<u64>() as f64;
         counted_shares.insert(built_in.name.trim_start_matches("systems/"), share);
@@ -44,7 +47,7 @@ fn built_in_scenarios_have_the_same_results_and_most_heartbeats_are_counted() {
         "akka-remote",
         "peers",
         "hierarchical",
-        "etcd-raft",
+        "leader",
     ] {
         assert!(counted_shares[name] > 0.7, "{name}: {counted_shares:#?}");
     }

@@ -120,7 +120,7 @@ impl<D: Detector> FailureDetector<D> {
         &mut self,
         node_order: &NodeOrder,
         observer: NodeIndex,
-        (first, marked): (u32, &[bool]),
+        (first, marked): (u32, &[u16]),
         (sent, now): (Time, Time),
         schedule_check: impl FnMut(IndexPair, Time),
     ) -> Option<Time> {
@@ -161,7 +161,7 @@ impl<D: Detector> FailureDetector<D> {
         &mut self,
         node_order: &NodeOrder,
         observer: NodeIndex,
-        (first, marked): (u32, &[bool]),
+        (first, marked): (u32, &[u16]),
         arrival: HeartbeatArrival,
         mut schedule_check: impl FnMut(IndexPair, Time),
     ) -> bool {
@@ -170,7 +170,11 @@ impl<D: Detector> FailureDetector<D> {
             let table = &mut self.tables.tables[observer.as_usize()];
             let subject = table.untrusted[position];
             let number = node_order.node_at(subject).index();
-            if number.checked_sub(first as usize).and_then(|mark| marked.get(mark)) == Some(&true) {
+            if number
+                .checked_sub(first as usize)
+                .and_then(|mark| marked.get(mark))
+                .is_some_and(|mark| *mark != 0)
+            {
                 any_marked = true;
                 table.row.take(&self.policy.detector, number); // Only the `WatchedSubject` counts for now.
                 let pair = IndexPair { observer, subject };

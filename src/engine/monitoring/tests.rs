@@ -192,7 +192,7 @@ fn a_detector_can_reset_its_history_after_a_restart() {
                 detector.heartbeats_received(
                     &node_order,
                     PAIR.observer,
-                    (0, &[true]),
+                    (0, &[1]),
                     (at(sent), at(now)),
                     |_, _| (),
                 )

@@ -5,15 +5,17 @@ use std::sync::Arc;
 use super::burst_loss::BurstStates;
 use super::degradation::{Degradations, LinkQuality};
 use super::link_overrides::LinkOverrides;
-use super::{Delivery, Link, LinkModel, MessageKey, Network, StableLink, Transport, derived_id};
+use super::{Delivery, Link, LinkModel, MessageKey, Network, Sampler, StableLink, Transport, derived_id};
 use crate::engine::cluster::NodeId;
-use crate::engine::rng::{RandomPurpose, RandomSource, RandomStreams};
+use crate::engine::rng::{Chance, RandomPurpose, RandomSource, RandomStreams};
 use crate::engine::time::Time;
 use crate::engine::traits::Degradation;
 
 /// The network during one run.
 pub struct NetworkState<'a> {
     network: &'a Network<'a>,
+    /// Of the default link.
+    sampler: &'a dyn Sampler,
     latency: RandomSource,
     loss: RandomSource,
     /// Whether all links use the default model, and messages can only be delayed or lost independently.
@@ -52,7 +54,8 @@ impl<'a> NetworkState<'a> {
             degradations: Degradations::default(),
         };
         let (latency, loss) = (streams.of(RandomPurpose::Latency), streams.of(RandomPurpose::Loss));
-        let mut network_state = NetworkState { network, latency, loss, is_plain: true, extras };
+        let sampler = network.default_link.latency.sampler();
+        let mut network_state = NetworkState { network, sampler, latency, loss, is_plain: true, extras };
         network_state.update_is_plain();
         network_state
     }
@@ -66,7 +69,7 @@ impl<'a> NetworkState<'a> {
 
     /// What happens to a message while the network is plain. The result depends only on the link and the
     /// message, so it does not change if other messages are added or removed.
-    #[inline]
+    #[inline(always)]
     pub fn deliver(&self, link: Link, message_key: MessageKey) -> Delivery {
         let (entity, index) = (link.stream_id(), message_key.stream_index());
         if self.network.default_link.loss > 0.0
@@ -74,7 +77,7 @@ impl<'a> NetworkState<'a> {
         {
             return Delivery::Lost;
         }
-        Delivery::Arrives(self.network.default_link.latency.sample(&mut self.latency.at(entity, index)))
+        Delivery::Arrives(self.sampler.latency(self.latency.at(entity, index)))
     }
 
     /// What happens to a message if the network is not plain. The result is the same as on a plain network
@@ -125,10 +128,11 @@ impl<'a> NetworkState<'a> {
         let quality = self.extras.degradations.link_quality(ends);
         let index_bits = MessageKey { time: Time::ZERO, kind, position }.stream_index();
         link_model.is_stable().then(|| StableLink {
-            latency: link_model.latency,
+            sampler: link_model.latency.sampler(),
             latency_random: self.latency.by_time(link.stream_id(), index_bits),
             quality: (quality != LinkQuality::UNCHANGED).then_some(quality),
-            loss: quality.loss(link_model.loss),
+            loss: Chance::new(quality.loss(link_model.loss)),
+            keeps_order: link_model.transport != Transport::Udp,
             loss_random: self.loss.by_time(link.stream_id(), index_bits),
         })
     }

@@ -69,7 +69,7 @@ impl MessageCounts {
     }
 
     /// Counts messages of the same size that are sent at these times.
-    #[inline]
+    #[inline(always)]
     pub fn count_sent(&mut self, kind: usize, bytes: u64, times: &[Time]) {
         self.sent[kind] += times.len() as u64;
         self.bytes += bytes * times.len() as u64;

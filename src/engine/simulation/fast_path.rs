@@ -86,10 +86,10 @@ impl FastPath<'_> {
 impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
     /// If the event is a timer whose rounds can be counted, counts them, sets the timer again and returns true.
     #[inline(always)]
-    pub(super) fn try_fast_path(&mut self, event: &EventOf<T>) -> bool {
+    pub(super) fn try_fast_path(&mut self, event: EventOf<T>) -> bool {
         self.state.fast_path.is_some()
             && matches!(event, ScheduledEvent::Timer { .. } | ScheduledEvent::PeriodicTimer(_))
-            && self.skip_timer(*event).is_some()
+            && self.skip_timer(event).is_some()
     }
 
     #[inline(never)]
@@ -306,6 +306,9 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
             Some(reply) if is_up => Some(self.stable_link(receiver, sender, reply.kind, 0)?),
             _ => None,
         };
+        if exchange.shares_links && back.iter().chain([&outward]).any(|link| link.keeps_order) {
+            return None;
+        }
         Some(QuietLink { receiver, is_up, outward, back, pair, last_heartbeat: None })
     }
 

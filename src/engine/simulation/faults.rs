@@ -178,12 +178,6 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
         }
     }
 
-    #[cold]
-    #[inline(never)]
-    fn handle_delayed_event(&mut self, event: EventOf<T>) {
-        self.handle_event(event);
-    }
-
     /// A message arrives while there is a partition, or at a node that does not act as usual.
     #[cold]
     pub(super) fn message_arrived_with_faults(&mut self, channel: u8, in_flight: InFlight<T::Message>) {

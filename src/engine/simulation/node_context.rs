@@ -195,7 +195,7 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
     }
 
     #[inline]
-    fn heartbeats_received(&mut self, first: u32, members: &[bool], sent: Time) {
+    fn heartbeats_received(&mut self, first: u32, members: &[u16], sent: Time) {
         let (node_index, now) = (self.node_index, self.state.now);
         let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
         for detector in detectors {

@@ -9,7 +9,6 @@ use std::collections::{BTreeMap, VecDeque};
 use super::state::SimulationState;
 use super::{EventOf, ScheduledEvent};
 use crate::engine::cluster::NodeId;
-use crate::engine::time::Time;
 use crate::engine::traits::{Detector, Topology};
 
 /// Events with a lower rank come first.
@@ -33,32 +32,23 @@ impl<E> SimultaneousEvents<E> {
     pub(super) fn new() -> Self {
         SimultaneousEvents { ranked: BTreeMap::new(), added: 0, unranked: VecDeque::new() }
     }
-
-    #[inline]
-    pub(super) fn is_empty(&self) -> bool {
-        self.ranked.is_empty() && self.unranked.is_empty()
-    }
 }
 
 impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     /// Adds an event that is due at the same time as others.
-    #[inline(never)]
     pub(super) fn add_simultaneous(&mut self, event: EventOf<T>) {
         let Some(rank) = self.rank(&event) else { return self.simultaneous.unranked.push_back(event) };
         self.simultaneous.added += 1;
         self.simultaneous.ranked.insert((rank, self.simultaneous.added), event);
     }
 
-    /// Removes the first of all events that are due `now`.
-    #[inline(never)]
-    pub(super) fn next_simultaneous(&mut self, now: Time) -> Option<(Time, EventOf<T>)> {
-        while self.queue.has_more_at(now) {
-            let (_, event) = self.queue.pop()?;
+    /// Removes the first of all events that are due now.
+    pub(super) fn next_simultaneous(&mut self) -> Option<EventOf<T>> {
+        while let Some((_, event)) = self.queue.pop_before(self.now.just_after(), |_| ()) {
             self.add_simultaneous(event);
         }
         let SimultaneousEvents { ranked, unranked, .. } = &mut self.simultaneous;
-        let event = if ranked.is_empty() { unranked.pop_front()? } else { ranked.pop_first()?.1 };
-        Some((now, event))
+        if ranked.is_empty() { unranked.pop_front() } else { ranked.pop_first().map(|(_, event)| event) }
     }
 
     fn rank(&self, event: &EventOf<T>) -> Option<Rank> {

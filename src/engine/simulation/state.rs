@@ -271,22 +271,9 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         NodeContext { me, node_index, sender: (me, node_index), channel: 0, sent_messages: 0, state: self }
     }
 
-    /// The next event, if it is due before `limit`.
+    /// The next event in the queue, if it is due before `limit`.
     #[inline(always)]
     pub(super) fn next_before(&mut self, limit: Time) -> Option<(Time, EventOf<T>)> {
-        if !self.simultaneous.is_empty() {
-            return self.next_simultaneous(self.now);
-        }
-        let (time, event) = self.pop_before(limit)?;
-        if self.queue.has_more_at(time) {
-            self.add_simultaneous(event);
-            return self.next_simultaneous(time);
-        }
-        Some((time, event))
-    }
-
-    #[inline(always)]
-    fn pop_before(&mut self, limit: Time) -> Option<(Time, EventOf<T>)> {
         let SimulationState { queue, detectors, node_order, prefetches, .. } = self;
         queue.pop_before(limit, |event| match *event {
             _ if !*prefetches => (),

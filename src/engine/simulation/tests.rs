@@ -8,10 +8,10 @@ use super::*;
 use crate::engine::cluster::NodeId;
 use crate::engine::monitoring::{AtDeadline, CheckSchedule, DeclarationPolicy, HeartbeatTimestamp};
 use crate::engine::network::LinkModel;
-use crate::engine::rng::Random;
 use crate::engine::traits::{
-    Context, ElectionRole, FaultEffect, FaultTarget, HeartbeatArrival, Latency, MissedTimers,
+    Context, ElectionRole, FaultEffect, FaultTarget, HeartbeatArrival, MissedTimers,
 };
+use crate::latencies::LatencyDistribution;
 
 /// Two members and a monitor, at which all events happen at whole seconds.
 struct RecordingTopology {
@@ -100,24 +100,7 @@ impl Detector for NeverSuspects {
     }
 }
 
-/// All messages travel for two seconds.
-#[derive(Debug)]
-struct TwoSeconds;
-
-impl Latency for TwoSeconds {
-    fn sample(&self, _: &mut Random) -> Span {
-        Span::from_secs(2)
-    }
-    fn cdf(&self, _: f64) -> f64 {
-        1.0
-    }
-    fn quantile(&self, _: f64) -> f64 {
-        2.0
-    }
-    fn mean(&self) -> f64 {
-        2.0
-    }
-}
+static TWO_SECONDS: LatencyDistribution = LatencyDistribution::constant(Span::from_secs(2));
 
 fn at(seconds: u64) -> Time {
     Time::ZERO + Span::from_secs(seconds)
@@ -158,7 +141,7 @@ fn simulate_topology<T: Topology>(
     };
     let run = Run {
         cluster: Cluster::monitored(2, 1),
-        network: &Network::uniform(LinkModel::lossless(&TwoSeconds)),
+        network: &Network::uniform(LinkModel::lossless(&TWO_SECONDS)),
         faults: fault_events,
         random_streams: RandomStreams::new(1, 0),
         count_from: Time::ZERO,

@@ -49,7 +49,8 @@ pub fn order_ranks(trials: f64, level: f64, tail: f64) -> Interval {
 /// the decreasing function `I_level(rank, trials + 1 - rank)`.
 fn rank_reached(trials: f64, level: f64, probability: f64) -> f64 {
     let (mut low, mut high) = (0.0, trials + 1.0);
-    for _ in 0..64 {
+    // Ranks are rounded to whole numbers later.
+    while high - low > 1e-4 {
         let rank = f64::midpoint(low, high);
         if regularised_beta(rank, trials + 1.0 - rank, level) > probability {
             low = rank;

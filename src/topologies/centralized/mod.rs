@@ -440,6 +440,7 @@ impl Topology for Centralized {
     ) -> Option<Exchange> {
         let HeartbeatTimer(due_time) = timer;
         let mut exchange = self.heartbeat_schedule.exchange(view.me, due_time);
+        exchange.shares_links = self.acknowledge && self.monitors.are_watched();
         match view.state.as_deref() {
             Some(RoleState::Monitor(_)) if timer == MONITOR_TIMER => return None,
             Some(RoleState::Monitor(_)) => receivers.extend(view.cluster.all_members()),

@@ -45,9 +45,9 @@ impl Counters {
         }
     }
 
-    /// Takes over the higher counters of `newer.len()` members, from `first` on. `newer` then says which were higher.
+    /// Takes over the higher counters of `newer.len()` members, from `first` on. `newer` is then zero for the others.
     #[inline(never)]
-    pub(super) fn merge(&mut self, theirs: &[u16], first: usize, newer: &mut [bool]) {
+    pub(super) fn merge(&mut self, theirs: &[u16], first: usize, newer: &mut [u16]) {
         if theirs.len() > self.words.len() {
             self.words.resize(theirs.len(), 0);
         }
@@ -56,8 +56,8 @@ impl Counters {
         let entries = lower[first..].iter_mut().zip(&their_lower[first..]).zip(newer);
         if upper.is_empty() {
             for ((mine, theirs), newer) in entries {
-                *newer = *theirs > *mine;
-                *mine = (*mine).max(*theirs);
+                *newer = theirs.saturating_sub(*mine);
+                *mine = mine.wrapping_add(*newer);
             }
             return;
         }
@@ -66,8 +66,8 @@ impl Counters {
         let uppers = upper[first..].iter_mut().zip(&their_upper[first..]);
         for (((lower, their_lower), newer), (upper, their_upper)) in entries.zip(uppers) {
             // Without branches, the compiler can vectorize this loop.
-            *newer = (*their_upper > *upper) | (*their_upper == *upper) & (*their_lower > *lower);
-            *lower ^= (*lower ^ *their_lower) & u16::from(*newer).wrapping_neg();
+            *newer = u16::from((*their_upper > *upper) | (*their_upper == *upper) & (*their_lower > *lower));
+            *lower ^= (*lower ^ *their_lower) & newer.wrapping_neg();
             *upper = (*upper).max(*their_upper);
         }
     }
@@ -86,10 +86,10 @@ mod tests {
                 table.set(1, counter);
                 table
             });
-            let mut newer = [false; 2];
+            let mut newer = [0; 2];
             my_table.merge(their_table.words(), 1, &mut newer);
             assert_eq!(
-                (my_table.get(1), newer),
+                (my_table.get(1), newer.map(|mark| mark != 0)),
                 (mine.max(theirs), [theirs > mine, false]),
                 "{mine}, {theirs}"
             );

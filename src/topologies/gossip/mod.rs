@@ -163,13 +163,13 @@ impl Gossip {
         sent: Time,
     ) {
         let me = context.me().index();
-        let mut newer = [false; CHUNK];
+        let mut newer = [0; CHUNK];
         for first in (0..counters.members()).step_by(CHUNK) {
             let newer = &mut newer[..CHUNK.min(counters.members() - first)];
             counters.merge(&context.payload(payload_id)[offset..], first, newer);
             // After a restart, the others know a higher counter of this member. It continues from there.
             if let Some(mine) = me.checked_sub(first).and_then(|position| newer.get_mut(position)) {
-                *mine = false;
+                *mine = 0;
             }
             context.heartbeats_received(first as u32, newer, sent);
         }

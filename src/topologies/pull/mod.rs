@@ -328,6 +328,7 @@ impl Topology for Pull {
         let kind = Self::message_kind(&Message::ProbeReply(view.now));
         Some(Exchange {
             reply: Some(Reply { kind, meaning: ReplyMeaning::Response, timeout: Some(self.probe_timeout) }),
+            shares_links: self.monitors.are_watched(),
             period_start: self.heartbeat_schedule.period_start(PeriodStart::Reply),
             ..self.heartbeat_schedule.exchange(schedule_owner(view.me, subject), due_time)
         })

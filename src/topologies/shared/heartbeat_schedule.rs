@@ -196,6 +196,7 @@ impl HeartbeatSchedule {
             period: self.period(),
             period_start: self.period_start(PeriodStart::AfterSending(Span::ZERO)),
             jitter_of: member,
+            shares_links: false,
             protocol_timeout: None,
         }
     }

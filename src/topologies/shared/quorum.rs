@@ -35,8 +35,8 @@ pub struct Vote {
 /// The votes that one observer knows.
 #[derive(Clone, Debug, Default)]
 pub(in crate::topologies) struct QuorumState {
-    /// For each node, who considers it dead, and when that vote expires.
-    votes: BTreeMap<NodeId, BTreeMap<NodeId, Time>>,
+    /// For each node, who considers it dead, and when that vote expires. Sorted by voter.
+    votes: BTreeMap<NodeId, Vec<(NodeId, Time)>>,
     /// The nodes that this observer has declared dead for the cluster.
     declared_dead: BTreeSet<NodeId>,
     /// Whether a timer for [`Quorum::refresh_votes`] is set.
@@ -98,16 +98,7 @@ impl Quorum {
         vote: Vote,
     ) {
         let expires = context.now() + self.repeat_interval.times(VOTE_LIFETIME_INTERVALS);
-        match quorum_state
-            .votes
-            .get_mut(&vote.subject)
-            .filter(|votes| votes.len() >= self.size as usize)
-            .and_then(|votes| votes.get_mut(&voter))
-        {
-            // Most votes repeat that a node is dead, and the quorum has agreed on that already.
-            Some(expiry) if vote.dead => *expiry = expires,
-            _ => self.record_vote(quorum_state, context, (voter, Some(expires)), vote),
-        }
+        self.record_vote(quorum_state, context, (voter, Some(expires)), vote);
     }
 
     /// Removes expired votes. Returns my own votes, which must be repeated.
@@ -148,16 +139,26 @@ impl Quorum {
         (voter, expires): (NodeId, Option<Time>),
         Vote { subject, dead }: Vote,
     ) {
-        if !dead && !quorum_state.votes.contains_key(&subject) {
-            return;
-        }
-        let votes = quorum_state.votes.entry(subject).or_default();
-        match expires.filter(|_| dead) {
-            Some(expires) => votes.insert(voter, expires),
-            None => votes.remove(&voter),
+        let votes = match quorum_state.votes.get_mut(&subject) {
+            Some(votes) => votes,
+            None if dead => quorum_state.votes.entry(subject).or_default(),
+            None => return,
         };
+        match (votes.iter().position(|(other, _)| *other == voter), expires.filter(|_| dead)) {
+            (Some(position), Some(expires)) => {
+                votes[position].1 = expires;
+                if votes.len() >= self.size as usize {
+                    return; // The usual case: the vote is repeated, and the node is declared dead already.
+                }
+            }
+            (None, Some(expires)) => {
+                votes.insert(votes.partition_point(|(other, _)| *other < voter), (voter, expires))
+            }
+            (Some(position), None) => _ = votes.remove(position),
+            (None, None) => (),
+        }
         let quorum_reached = votes.len() >= self.size as usize;
-        let only_lapsed = expires.is_none() && votes.contains_key(&context.me());
+        let only_lapsed = expires.is_none() && has_voted(votes, context.me());
         if votes.is_empty() {
             quorum_state.votes.remove(&subject);
         }
@@ -182,18 +183,21 @@ impl Quorum {
     }
 }
 
+fn has_voted(votes: &[(NodeId, Time)], voter: NodeId) -> bool {
+    votes.iter().any(|(other, _)| *other == voter)
+}
+
 impl QuorumState {
     /// The nodes that `voter` considers dead.
     pub(in crate::topologies) fn considered_dead_by(&self, voter: NodeId) -> impl Iterator<Item = NodeId> {
-        let has_vote = move |(_, votes): &(&NodeId, &BTreeMap<NodeId, Time>)| votes.contains_key(&voter);
-        self.votes.iter().filter(has_vote).map(|(subject, _)| *subject)
+        self.votes.iter().filter(move |(_, votes)| has_voted(votes, voter)).map(|(subject, _)| *subject)
     }
 
     /// Expired votes, as pairs of subject and voter.
     fn expired_votes(&self, now: Time) -> Vec<(NodeId, NodeId)> {
         let mut expired = Vec::new();
         for (subject, votes) in &self.votes {
-            let old = votes.iter().filter(|(_, expires)| **expires < now);
+            let old = votes.iter().filter(|(_, expires)| *expires < now);
             expired.extend(old.map(|(voter, _)| (*subject, *voter)));
         }
         expired

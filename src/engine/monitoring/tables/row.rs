@@ -62,12 +62,16 @@ impl<M> HistoryRow<M> {
         &mut self,
         detector: &D,
         restarted: impl Iterator<Item = (NodeId, Time)>,
-        (first, marked): (usize, &[bool]),
+        (first, marked): (usize, &[u16]),
         now: Time,
     ) {
         let HistoryRow::Histories(histories) = self else { return };
         for (node, last_started) in restarted {
-            let is_marked = node.index().checked_sub(first).and_then(|slot| marked.get(slot)) == Some(&true);
+            let is_marked = node
+                .index()
+                .checked_sub(first)
+                .and_then(|slot| marked.get(slot))
+                .is_some_and(|mark| *mark != 0);
             let history = &mut histories[node.index()];
             if is_marked && detector.silent_since(history) < last_started {
                 *history = detector.start(now);
@@ -82,14 +86,14 @@ impl<M> HistoryRow<M> {
         &mut self,
         detector: &D,
         first: usize,
-        marked: &[bool],
+        marked: &[u16],
         arrival: HeartbeatArrival,
     ) -> Option<Time> {
         let mut earliest = None;
         match self {
             HistoryRow::Histories(histories) => {
                 let subjects = histories[first..first + marked.len()].iter_mut().zip(marked);
-                for (history, _) in subjects.filter(|(_, marked)| **marked) {
+                for (history, _) in subjects.filter(|(_, marked)| **marked != 0) {
                     detector.heartbeat_received(history, arrival);
                     if !detector.has_fixed_timeout() {
                         let deadline = detector.deadline(history);
@@ -100,8 +104,7 @@ impl<M> HistoryRow<M> {
             HistoryRow::Arrivals(arrivals) => {
                 let number = arrivals.number_of(arrival);
                 for (last, marked) in arrivals.last[first..first + marked.len()].iter_mut().zip(marked) {
-                    let mask = u16::from(*marked).wrapping_neg();
-                    *last ^= (*last ^ number) & mask;
+                    *last = if *marked == 0 { *last } else { number };
                 }
             }
         }

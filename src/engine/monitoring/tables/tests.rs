@@ -137,8 +137,8 @@ fn run_both(policy: &MonitoringPolicy<VariableTimeout>, seed: u64) -> [Outcome; 
         now += Span::from_millis(u64::from(random.below(1_500)));
         let observer = NodeIndex(random.below(CLUSTER.members));
         // Rarely enough that many deadlines pass.
-        let marked: Vec<bool> =
-            (0..CLUSTER.members).map(|n| n != observer.0 && random.chance(0.15)).collect();
+        let marked: Vec<u16> =
+            (0..CLUSTER.members).map(|n| u16::from(n != observer.0 && random.chance(0.15))).collect();
         let sent = Time::from_nanos(now.nanos() - u64::from(random.below(8)).min(now.nanos()));
         table.run_until(now);
         let TableTest { detector, node_order, checks, table_checks, .. } = &mut table;
@@ -147,7 +147,7 @@ fn run_both(policy: &MonitoringPolicy<VariableTimeout>, seed: u64) -> [Outcome; 
             detector.heartbeats_received(node_order, observer, (0, &marked), (sent, now), schedule_check);
         table_checks.extend(again.map(|time| (time, observer)));
         pairwise.run_until(now);
-        for subject in (0..CLUSTER.members).filter(|n| marked[*n as usize]).map(NodeIndex) {
+        for subject in (0..CLUSTER.members).filter(|n| marked[*n as usize] != 0).map(NodeIndex) {
             let pair = IndexPair { observer, subject };
             let check =
                 pairwise.detector.heartbeat_received(&pairwise.node_order, pair, 0, (sent, sent), now);

@@ -2,16 +2,25 @@ use super::*;
 use crate::engine::network::{BurstLoss, LinkOverride};
 use crate::engine::rng::Random;
 use crate::engine::time::{Span, Time};
-use crate::engine::traits::DegradedLinks;
+use crate::engine::traits::{DegradedLinks, Latency};
 use crate::latencies::LatencyDistribution;
 
 /// Each sample is different.
 #[derive(Debug)]
 struct RandomLatency;
 
-impl crate::engine::traits::Latency for RandomLatency {
+impl Sampler for RandomLatency {
+    fn latency(&self, mut random: Random) -> Span {
+        self.sample(&mut random)
+    }
+}
+
+impl Latency for RandomLatency {
     fn sample(&self, random: &mut Random) -> Span {
         Span::from_nanos(random.bits() >> 20)
+    }
+    fn sampler(&self) -> &dyn Sampler {
+        self
     }
     fn cdf(&self, _seconds: f64) -> f64 {
         0.0

@@ -1,6 +1,6 @@
 //! Calculates the rounds of one exchange, and reports their heartbeats to the detectors.
 
-use crate::engine::exchange::{Exchange, PeriodStart, ReplyMeaning, RoundDeadline, Rounds};
+use crate::engine::exchange::{Exchange, PeriodStart, ReceiverRounds, ReplyMeaning, RoundDeadline, Rounds};
 use crate::engine::monitoring::{FailureDetector, QuietPair};
 use crate::engine::network::StableLink;
 use crate::engine::node_order::NodeIndex;
@@ -83,7 +83,15 @@ impl Stretch {
         rounds.sent.push(self.next.time);
         match self.exchange.period_start {
             PeriodStart::Reply | PeriodStart::Announcement => {
-                _ = self.calculate_round_by_round(max, links, rounds)
+                _ = match (links, &mut rounds.receivers[..]) {
+                    // The usual case is compiled separately, without the loop over the links.
+                    (links @ [_], receivers @ [_]) => {
+                        self.calculate_round_by_round(max, links, receivers, &mut rounds.sent)
+                    }
+                    (links, receivers) => {
+                        self.calculate_round_by_round(max, links, receivers, &mut rounds.sent)
+                    }
+                }
             }
             PeriodStart::Due | PeriodStart::AfterSending(_) => {
                 self.calculate_link_by_link(max, links, rounds)
@@ -128,21 +136,23 @@ impl Stretch {
     }
 
     /// For a schedule that waits for a reply. Returns `None` if it has stopped at a message that does not arrive.
+    #[inline(always)]
     fn calculate_round_by_round(
         &self,
         max: usize,
         links: &[QuietLink<'_>],
-        rounds: &mut Rounds,
+        receivers: &mut [ReceiverRounds],
+        starts: &mut Vec<Time>,
     ) -> Option<()> {
-        for receiver in &mut rounds.receivers {
+        for receiver in &mut *receivers {
             receiver.arrived.clear();
             receiver.replied.clear();
         }
         let Exchange { period, period_start, .. } = self.exchange;
         let mut sent = self.next.time;
-        while rounds.sent.len() <= max && sent < self.until {
+        while starts.len() <= max && sent < self.until {
             let (mut arrived, mut first_reply) = (sent, Time::NEVER);
-            for (link, receiver) in links.iter().zip(&mut rounds.receivers) {
+            for (link, receiver) in links.iter().zip(&mut *receivers) {
                 arrived = (!link.outward.loses(sent)).then(|| link.outward.arrival(sent))?;
                 receiver.arrived.push(arrived);
                 if let Some(back) = &link.back {
@@ -159,7 +169,7 @@ impl Stretch {
             } else {
                 self.with_jitter(first_reply + period.interval, first_reply)
             };
-            rounds.sent.push(sent);
+            starts.push(sent);
         }
         Some(())
     }
@@ -200,14 +210,20 @@ impl Stretch {
 
     /// How many rounds end before the next one starts, before a timeout expires, and before the stretch ends.
     fn rounds_in_time(&self, sent: &[Time], ends: &[Time]) -> usize {
-        let (mut deadline, mut count) = (self.deadline.first, 0);
-        for ((sent, next_sent), end) in sent.iter().zip(&sent[1..]).zip(ends) {
-            if end >= next_sent || *end > deadline || *end >= *sent + self.max_duration {
-                break;
-            }
-            deadline = *sent + self.deadline.after_previous;
-            count += 1;
-        }
+        let RoundDeadline { first, after_previous } = self.deadline;
+        let first_late = if self.is_regular() && ends.first() <= Some(&first) {
+            // The same test as below, with one limit for all rounds.
+            let interval = self.exchange.period.interval;
+            let limit = self.max_duration.min(interval).min(after_previous.max(interval) - interval);
+            sent.iter().zip(ends).position(|(sent, end)| *end - *sent >= limit)
+        } else {
+            let mut next_deadline = first;
+            sent.iter().zip(&sent[1..]).zip(ends).position(|((sent, next_sent), end)| {
+                let deadline = std::mem::replace(&mut next_deadline, *sent + after_previous);
+                end >= next_sent || *end > deadline || *end - *sent >= self.max_duration
+            })
+        };
+        let count = first_late.unwrap_or(ends.len().min(sent.len() - 1));
         let timeout = self.exchange.reply.and_then(|reply| reply.timeout).unwrap_or_default();
         let count = sent[..count].partition_point(|sent| (*sent + timeout).just_after() < self.until);
         ends[..count].partition_point(|end| *end < self.until)

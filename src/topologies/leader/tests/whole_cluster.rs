@@ -209,7 +209,7 @@ impl Context<Leader> for TestContext<'_> {
     fn heartbeat_received(&mut self, _: NodeId, _: Time) {}
     fn response_received(&mut self, _: NodeId, _: Time, _: Time) {}
     fn next_heartbeat_announced(&mut self, _: NodeId, _: Time, _: Span) {}
-    fn heartbeats_received(&mut self, _: u32, _: &[bool], _: Time) {}
+    fn heartbeats_received(&mut self, _: u32, _: &[u16], _: Time) {}
 
     fn random_at(&self, purpose: RandomPurpose, about: NodeId, at: Time) -> Random {
         self.simulation.streams.of(purpose).at(u64::from(about.0), at.nanos())
