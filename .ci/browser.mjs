@@ -64,7 +64,7 @@ function wrongCharts() {
 /** Elements and attributes that a text of a scenario must not create. Runs in the page. */
 function injectedElements() {
   const known =
-    "html head meta title style body a div header button h1 h2 p dl dt dd noscript nav ol ul li main section figure figcaption script " +
+    "html head meta title style body a div header button h1 h2 p dl dt dd noscript pre ul li main section figure figcaption script " +
     "span table thead tbody tr th td details summary footer svg g path rect circle text tspan pattern line clipPath defs";
   const names = new Set(known.split(" "));
   const out = [];
@@ -173,7 +173,7 @@ async function checkTooltips(page, fail) {
   for (const what of await page.evaluate(injectedElements)) fail(`a text in a tooltip is not escaped: ${what}`);
 }
 
-/** Checks the dark mode, printing, and the link after a chart. */
+/** Checks the dark mode and printing. */
 async function checkControls(page, fail) {
   const background = () => page.evaluate(() => getComputedStyle(document.body).backgroundColor);
   const before = await background();
@@ -196,17 +196,6 @@ async function checkControls(page, fail) {
   );
   if (hidden) fail(`${hidden} collapsed tables are not printed`);
   await page.emulateMediaType("screen");
-  const link = await page.$("figure a.skip");
-  if (link) {
-    await link.focus();
-    await page.keyboard.press("Enter");
-    const reached = await page.evaluate(
-      () =>
-        location.hash.startsWith("#table-") &&
-        document.querySelector(location.hash).getBoundingClientRect().top < innerHeight,
-    );
-    if (!reached) fail("the link that skips a chart does not work");
-  }
   await page.click("#theme");
 }
 

@@ -25,6 +25,72 @@ pub fn format_number(value: f64) -> String {
     group_thousands(&round_to_digits(value, 4))
 }
 
+/// Formats a number for a sentence, with three significant digits.
+pub fn short_number(value: f64) -> String {
+    format_number(format!("{value:.2e}").parse().unwrap_or(value))
+}
+
+/// Formats a duration in seconds for a sentence: `250 ms`, `12.6 s`, `5.5 min`, `3 h`.
+pub fn short_duration(seconds: f64) -> String {
+    match seconds.abs() {
+        180.0..10_800.0 => format!("{} min", short_number(seconds / 60.0)),
+        10_800.0..f64::INFINITY => format!("{} h", short_number(seconds / 3600.0)),
+        _ => format_seconds(format!("{seconds:.2e}").parse().unwrap_or(seconds)),
+    }
+}
+
+/// Formats a share of one: `3.1 %`.
+pub fn percent(share: f64) -> String {
+    format!("{} %", short_number(share * 100.0))
+}
+
+/// Formats bytes per second: `13 kB/s`.
+pub fn byte_rate(bytes_per_s: f64) -> String {
+    let units = [(1e9, "GB"), (1e6, "MB"), (1e3, "kB")];
+    let (size, unit) = units.into_iter().find(|(size, _)| bytes_per_s >= *size).unwrap_or((1.0, "B"));
+    format!("{} {unit}/s", short_number(bytes_per_s / size))
+}
+
+/// A number with a noun: `1 run`, `3 runs`, `2 crashes`.
+pub fn counted(count: f64, noun: &str) -> String {
+    let plural = if noun.ends_with("sh") { "es" } else { "s" };
+    format!("{} {noun}{}", format_number(count), if count == 1.0 { "" } else { plural })
+}
+
+/// A rate in words: `3.2 times a day`, `once in 8 months`.
+pub fn how_often(per_day: f64) -> String {
+    rate_text(per_day, round_to_two_digits, round_to_two_digits)
+}
+
+/// An upper limit of a rate in words: `less than once in 8 months`. Rounding never lowers the limit.
+pub fn how_often_at_most(per_day: f64) -> String {
+    let rounded_down = |periods: f64| {
+        let step = libm::pow(10.0, libm::log10(periods).floor() - 1.0).max(1.0);
+        (periods / step).floor() * step
+    };
+    format!("less than {}", rate_text(per_day, f64::ceil, rounded_down))
+}
+
+fn rate_text(per_day: f64, round_times: fn(f64) -> f64, round_periods: fn(f64) -> f64) -> String {
+    let times = |times: f64, period: &str| match round_times(times) {
+        1.0 => format!("once {period}"),
+        times => format!("{} times {period}", format_number(times)),
+    };
+    let once_in = |periods: f64, period: &str| match round_periods(periods) {
+        1.0 => format!("once a {period}"),
+        periods => format!("once in {}", counted(periods, period)),
+    };
+    match 1.0 / per_day {
+        _ if per_day == 0.0 => "never".to_owned(),
+        _ if per_day >= 2400.0 => times(per_day / 1440.0, "a minute"),
+        _ if per_day >= 100.0 => times(per_day / 24.0, "an hour"),
+        _ if per_day >= 1.0 => times(per_day, "a day"),
+        days @ ..90.0 => once_in(days, "day"),
+        days @ ..731.0 => once_in(days / (365.25 / 12.0), "month"),
+        days => once_in(days / 365.25, "year"),
+    }
+}
+
 /// Rounds to two significant digits, which is enough for a margin of error.
 pub fn round_to_two_digits(value: f64) -> f64 {
     format!("{value:.1e}").parse().unwrap_or(value)
@@ -140,6 +206,26 @@ mod tests {
             (f64::INFINITY, ""),
         ] {
             assert_eq!(precise_number(value), text, "{value}");
+        }
+    }
+
+    #[test]
+    fn sentences_have_three_digits_and_familiar_units() {
+        for (text, expected) in [
+            (short_number(12_345.0), "12,300"),
+            (short_duration(0.999_9), "1 s"),
+            (short_duration(12.649), "12.6 s"),
+            (short_duration(330.0), "5.5 min"),
+            (byte_rate(12_608.0), "12.6 kB/s"),
+            (counted(2.0, "crash"), "2 crashes"),
+            (how_often(578.0), "24 times an hour"),
+            (how_often(1.01), "once a day"),
+            (how_often(0.003_773), "once in 8.7 months"),
+            (how_often_at_most(0.003_773), "less than once in 8 months"),
+            (how_often_at_most(2.1), "less than 3 times a day"),
+            (how_often_at_most(1e-5), "less than once in 270 years"),
+        ] {
+            assert_eq!(text, expected);
         }
     }
 

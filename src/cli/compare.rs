@@ -8,11 +8,11 @@ use super::error::{CliError, print, print_to_stderr, stdout};
 use super::execution::Execution;
 use crate::config::printable;
 use crate::metrics::RunRecord;
+use crate::output::Page;
 use crate::output::{
     ComparedScenario, ComparisonPageTexts, Summary, comparison_page, comparison_text, write_comparison,
     write_differences_csv, write_differences_json, write_summaries_csv, write_summaries_json,
 };
-use crate::report::Page;
 use crate::runner::{CellResult, Experiment, Plan, ScenarioText};
 use crate::scenario::{ComparisonConditions, Scenario};
 

@@ -6,11 +6,11 @@ use super::arguments::{CompareArguments, ComparisonInput, OutputFormat, Scenario
 use super::compare::{compared_scenarios, digests, print_warnings, start};
 use super::error::{CliError, print, print_to_stderr, stdout};
 use crate::config::{Document, printable};
+use crate::output::Page;
 use crate::output::{
     CaseComparison, ComparedScenario, ComparisonPageTexts, ScenarioCases, cases_page, write_cases,
     write_rows_csv, write_rows_json,
 };
-use crate::report::Page;
 use crate::runner::{Experiment, Plan};
 use crate::scenario::{ComparisonConditions, Scenario};
 

@@ -17,7 +17,7 @@ use crate::config::printable;
 use crate::engine::ENGINE_REVISION;
 use crate::engine::simulation::RunControl;
 use crate::files::{Manifest, OutputFile, ResultsFolder};
-use crate::report::{Page, to_html};
+use crate::report::{Report, to_html};
 use crate::runner::{
     CellResult, Experiment, Journal, Plan, PrecisionGoal, RunSink, Runner, RunnerError, Shard,
 };
@@ -248,11 +248,11 @@ impl<'a> Execution<'a> {
     }
 
     /// Writes the HTML report, if requested.
-    pub(super) fn write_report(
+    pub(super) fn write_report<R: Into<Report>>(
         &mut self,
-        page: impl FnOnce(&Execution<'_>) -> Result<Page, CliError>,
+        page: impl FnOnce(&Execution<'_>) -> Result<R, CliError>,
     ) -> Result<(), CliError> {
-        self.report.take().map_or(Ok(()), |report| Ok(report.write(&to_html(&page(self)?))?))
+        self.report.take().map_or(Ok(()), |report| Ok(report.write(&to_html(&page(self)?.into()))?))
     }
 
     /// Adds the runs and the manifest to the folder of results, and puts it in its place. `facts` go into the manifest.

@@ -5,9 +5,8 @@ use clap::{Args, ValueEnum};
 use super::arguments::OutputFormat;
 use super::error::{CliError, print, stdout};
 use crate::config::Document;
-use crate::output::{
-    SystemPrediction, prediction_rows, predictions_table, push_wrapped, write_rows_csv, write_rows_json,
-};
+use crate::output::{SystemPrediction, prediction_rows, predictions_table, write_rows_csv, write_rows_json};
+use crate::report::push_wrapped;
 use crate::scenario::Scenario;
 use crate::scenario::built_in::{BuiltIn, EXAMPLES, SWEEPS, SYSTEMS};
 use crate::sweep::Sweep;

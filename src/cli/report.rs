@@ -13,8 +13,9 @@ use super::tune::Search;
 use super::{compare, compare_under, sweep, sweep_results};
 use crate::config::{Document, InputFiles, printable};
 use crate::files::{OutputFile, ResultsFolder, file_error};
+use crate::output::Page;
 use crate::output::{CaseComparison, ComparedScenario, ComparisonPageTexts, comparison_page};
-use crate::report::{Page, to_html};
+use crate::report::to_html;
 use crate::runner::Plan;
 use crate::scenario::ComparisonConditions;
 
@@ -34,7 +35,7 @@ pub(super) fn report(arguments: &ReportArguments) -> Result<(), CliError> {
         [folder] => page_of_results(folder)?,
         folders => page_of_several_runs(folders)?,
     };
-    write(&to_html(&page))
+    write(&to_html(&page.into()))
 }
 
 /// Writes a complete text.

@@ -7,11 +7,11 @@ use super::error::{CliError, print, print_to_stderr, stdout};
 use super::execution::Execution;
 use crate::engine::outcome::run_outcome::MAX_PAIRS;
 use crate::metrics::RunRecord;
+use crate::output::Page;
 use crate::output::{
     ChartData, EventsOverTime, ExampleRun, NotesStatus, RunFiles, RunPage, ShownNodes, Summary, Timeline,
     check_expectation, run_report, write_scenario, write_summaries_csv, write_summaries_json,
 };
-use crate::report::Page;
 use crate::runner::{CellResult, Experiment, Plan, RunCost, RunnerError, ScenarioRunner};
 use crate::scenario::Scenario;
 

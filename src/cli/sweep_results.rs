@@ -3,14 +3,15 @@
 use std::io;
 
 use super::arguments::{OutputFormat, OutputOptions};
-use super::error::{CliError, Stdout, print, print_to_stderr, stdout};
+use super::error::{CliError, print, print_to_stderr, stdout};
 use super::execution::Execution;
 use crate::engine::digest::Digest;
+use crate::output::Page;
 use crate::output::{
-    CellColumns, CellCsvWriter, CellJsonWriter, CellRow, CellTable, NotesStatus, SweepPage, SweepPageTexts,
-    author_notes, author_notes_text, format_number, write_scenario,
+    CellColumns, CellRow, CellTable, NotesStatus, SweepPage, SweepPageTexts, author_notes, author_notes_text,
+    format_number, write_scenario,
 };
-use crate::report::Page;
+use crate::report::DataTable;
 use crate::runner::{Experiment, Plan, PrecisionGoal};
 use crate::scenario::Scenario;
 
@@ -37,21 +38,23 @@ struct SweepTotals {
 impl SweepResults<'_> {
     /// Writes all files and prints the results.
     pub(super) fn write(&self, execution: &mut Execution<'_>) -> Result<(), CliError> {
-        let columns = || CellColumns::new(self.plan.columns());
-        let file = execution.folder().map(|folder| folder.file("summary.csv")).transpose()?;
-        let mut file = file.map(|file| CellCsvWriter::begin(columns(), file)).transpose()?;
-        let mut printer = self.printer(columns())?;
+        let columns = CellColumns::new(self.plan.columns());
+        let mut data = DataTable { columns: columns.names(), rows: Vec::new() };
+        let mut table = CellTable::new(self.plan.axes());
         let mut page = SweepPage::new(self.plan.axes());
         let totals = for_each_cell(self.plan, execution, |row| {
-            file.iter_mut().try_for_each(|file| file.add(row))?;
+            data.rows.push(columns.cells(row));
             page.add(row);
-            printer.add(row)
+            table.add(row);
+            Ok(())
         })?;
-        file.map_or(Ok(()), CellCsvWriter::finish)?;
+        if let Some(folder) = execution.folder() {
+            data.write_csv(folder.file("summary.csv")?)?;
+        }
         self.finish_folder(execution, &totals)?;
         let reported = execution.write_report(|execution| build_page(page, self.plan, &execution.experiment));
         // The results are printed even if the report could not be written.
-        reported.and(self.print(printer, &totals, execution))
+        reported.and(self.print(&table, &data, &totals, execution))
     }
 
     fn finish_folder(&self, execution: &mut Execution<'_>, totals: &SweepTotals) -> Result<(), CliError> {
@@ -68,24 +71,16 @@ impl SweepResults<'_> {
         ])
     }
 
-    fn printer(&self, columns: CellColumns) -> Result<CellPrinter, CliError> {
-        Ok(match self.output.format {
-            OutputFormat::Table if self.plan.cells() > MAX_PRINTED_CELLS => CellPrinter::TooMany,
-            OutputFormat::Table => CellPrinter::Table(CellTable::new(self.plan.axes())),
-            OutputFormat::Csv => CellPrinter::Csv(Box::new(CellCsvWriter::begin(columns, stdout())?)),
-            OutputFormat::Json => CellPrinter::Json(CellJsonWriter::begin(columns, stdout())?),
-        })
-    }
-
     fn print(
         &self,
-        printer: CellPrinter,
+        table: &CellTable,
+        data: &DataTable,
         totals: &SweepTotals,
         execution: &Execution<'_>,
     ) -> Result<(), CliError> {
         let closing = totals.text(self.plan, execution.precision()?);
-        match printer {
-            CellPrinter::Table(table) => {
+        match self.output.format {
+            OutputFormat::Table if self.plan.cells() <= MAX_PRINTED_CELLS => {
                 let notes = match first_scenario(self.plan)? {
                     Some(scenario) if !execution.experiment.changes_scenarios() => {
                         author_notes_text(&scenario, NotesStatus::Current)
@@ -94,14 +89,14 @@ impl SweepResults<'_> {
                 };
                 return print(format!("{}{notes}\n{closing}", table.text()));
             }
-            CellPrinter::TooMany => {
+            OutputFormat::Table => {
                 return print(format!(
                     "{} cells are too many for a table; use --out DIR, or --format csv\n{closing}",
                     format_number(f64::from(self.plan.cells())),
                 ));
             }
-            CellPrinter::Csv(csv) => csv.finish()?,
-            CellPrinter::Json(json) => json.finish()?,
+            OutputFormat::Csv => data.write_csv(stdout())?,
+            OutputFormat::Json => data.write_json(stdout())?,
         }
         if !self.output.quiet {
             print_to_stderr(closing.trim_end());
@@ -166,27 +161,6 @@ fn for_each_cell(
     totals.simulations = simulations.iter().sum();
     execution.report_budget(totals.runs, planned, "runs")?;
     Ok(totals)
-}
-
-/// Prints the results in the requested format.
-enum CellPrinter {
-    Table(CellTable),
-    /// Too many cells for a table.
-    TooMany,
-    Csv(Box<CellCsvWriter<Stdout>>),
-    Json(CellJsonWriter<Stdout>),
-}
-
-impl CellPrinter {
-    fn add(&mut self, row: &CellRow) -> io::Result<()> {
-        match self {
-            CellPrinter::Table(table) => table.add(row),
-            CellPrinter::TooMany => {}
-            CellPrinter::Csv(csv) => csv.add(row)?,
-            CellPrinter::Json(json) => json.add(row)?,
-        }
-        Ok(())
-    }
 }
 
 impl SweepTotals {

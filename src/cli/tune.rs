@@ -6,11 +6,11 @@ use super::arguments::{ExperimentOptions, OutputFormat, ScenarioSource};
 use super::error::{CliError, print, print_to_stderr, stdout};
 use super::execution::Execution;
 use crate::config::{Document, InputFiles, SourceLocation, Value};
+use crate::output::Page;
 use crate::output::{
     TuningPageTexts, tuning_page, tuning_text, tuning_verdict, write_front_csv, write_front_json,
     write_tuning,
 };
-use crate::report::Page;
 use crate::runner::{CellResult, Experiment, Plan};
 use crate::scenario::Scenario;
 use crate::sweep::{Sweep, split_axes};

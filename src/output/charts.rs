@@ -2,9 +2,9 @@
 
 use crate::engine::ENGINE_REVISION;
 use crate::numbers::format_number;
+use crate::output::Section;
 use crate::report::ReportTable;
 use crate::report::chart::{AxisUnit, ErrorBar, NumberAxis};
-use crate::report::{Section, TableColumn};
 use crate::statistics::{Estimate, Interval};
 
 /// Longer tables are cut on a page.
@@ -17,18 +17,7 @@ pub(in crate::output) fn section(title: &str, text: Vec<String>) -> Section {
 
 /// A table with these columns. A leading `#` in a name marks a numeric column.
 pub(in crate::output) fn table(columns: &[&str], rows: Vec<Vec<String>>) -> ReportTable {
-    let column = |name: &&str| match name.strip_prefix('#') {
-        Some(name) => TableColumn { name: name.to_owned(), is_numeric: true },
-        None => TableColumn { name: (*name).to_owned(), is_numeric: false },
-    };
-    ReportTable { columns: columns.iter().map(column).collect(), rows, collapsed: false }
-}
-
-impl ReportTable {
-    /// The same table, closed until the reader opens it.
-    pub(in crate::output) fn collapsed(self) -> ReportTable {
-        ReportTable { collapsed: true, ..self }
-    }
+    ReportTable::new(columns, rows)
 }
 
 impl Section {
@@ -141,5 +130,5 @@ pub(in crate::output) fn format_estimate(estimate: Estimate, format: impl Fn(f64
 
 /// The version of the program that made the page.
 pub(in crate::output) fn version() -> String {
-    format!("hbsim {}, engine revision {ENGINE_REVISION}", env!("CARGO_PKG_VERSION"))
+    format!("engine revision {ENGINE_REVISION}")
 }

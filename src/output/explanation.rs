@@ -4,12 +4,12 @@ use std::fmt::Write as _;
 
 use serde::Serialize;
 
-use super::json::serialize_precisely;
 use super::numbers::{format_number, format_seconds};
 use super::summary::Summary;
-use super::text::push_wrapped;
 use crate::metrics;
 use crate::metrics::{CrashDuration, Formula, Metric, RunRecord};
+use crate::report::push_wrapped;
+use crate::report::serialize_precisely;
 use crate::scenario::Scenario;
 use crate::statistics::special::student_quantile;
 use crate::statistics::{self, Estimate, Interval};

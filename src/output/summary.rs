@@ -6,6 +6,7 @@ use std::io;
 use super::numbers::precise_number;
 use crate::engine::digest::Digest;
 use crate::metrics::{METRICS, RunRecord, find_estimate, summarise};
+use crate::report::DataTable;
 use crate::scenario::Scenario;
 use crate::statistics::{Estimate, Interval};
 use crate::theory::wrong_opinions_per_pair_day;
@@ -110,10 +111,19 @@ pub fn write_rows_csv(
     rows: impl IntoIterator<Item = Vec<String>>,
     to: impl io::Write,
 ) -> io::Result<()> {
-    let mut table = csv::Writer::from_writer(to);
-    table.write_record(columns)?;
-    for row in rows {
-        table.write_record(row)?;
-    }
-    table.flush()
+    DataTable { columns: columns.to_vec(), rows: rows.into_iter().collect() }.write_csv(to)
+}
+
+/// Writes summaries as JSON.
+pub fn write_summaries_json(summaries: &[impl Borrow<Summary>], to: impl io::Write) -> io::Result<()> {
+    write_rows_json(&Summary::columns(), summaries.iter().map(|summary| summary.borrow().cells()), to)
+}
+
+/// Writes rows as JSON.
+pub fn write_rows_json(
+    columns: &[String],
+    rows: impl IntoIterator<Item = Vec<String>>,
+    to: impl io::Write,
+) -> io::Result<()> {
+    DataTable { columns: columns.to_vec(), rows: rows.into_iter().collect() }.write_json(to)
 }

@@ -9,9 +9,7 @@ mod table;
 pub use table::CellTable;
 
 use std::fmt::Write as _;
-use std::io::{self, Write};
 
-use super::json::JsonTableWriter;
 use super::summary::Summary;
 use crate::metrics::RunRecord;
 use crate::scenario::Scenario;
@@ -70,54 +68,6 @@ impl CellColumns {
             .filter(|(_, extra)| **extra)
             .map(|(label, _)| label.clone());
         std::iter::once(row.cell.to_string()).chain(extra).chain(row.summary.cells()).collect()
-    }
-}
-
-/// Writes the cells as CSV, one by one, so that they need not fit into memory.
-pub struct CellCsvWriter<W: Write> {
-    columns: CellColumns,
-    writer: csv::Writer<W>,
-}
-
-impl<W: Write> CellCsvWriter<W> {
-    /// Writes the header.
-    pub fn begin(columns: CellColumns, to: W) -> io::Result<CellCsvWriter<W>> {
-        let mut writer = csv::Writer::from_writer(to);
-        writer.write_record(columns.names())?;
-        Ok(CellCsvWriter { columns, writer })
-    }
-
-    /// Writes a row.
-    pub fn add(&mut self, row: &CellRow) -> io::Result<()> {
-        Ok(self.writer.write_record(self.columns.cells(row))?)
-    }
-
-    /// Writes buffered rows.
-    pub fn finish(mut self) -> io::Result<()> {
-        self.writer.flush()
-    }
-}
-
-/// Writes the cells as a JSON array of objects, one by one.
-pub struct CellJsonWriter<W: Write> {
-    columns: CellColumns,
-    table: JsonTableWriter<W>,
-}
-
-impl<W: Write> CellJsonWriter<W> {
-    /// Begins the array.
-    pub fn begin(columns: CellColumns, to: W) -> io::Result<CellJsonWriter<W>> {
-        Ok(CellJsonWriter { table: JsonTableWriter::begin(columns.names(), to)?, columns })
-    }
-
-    /// Writes an object.
-    pub fn add(&mut self, row: &CellRow) -> io::Result<()> {
-        self.table.add(&self.columns.cells(row))
-    }
-
-    /// Ends the array.
-    pub fn finish(self) -> io::Result<()> {
-        self.table.finish()
     }
 }
 

@@ -7,8 +7,8 @@ use crate::config::Document;
 use crate::engine::simulation::RunControl;
 use crate::metrics::RunRecord;
 use crate::output::{CellRow, ComparedScenario, NotesStatus, Summary};
+use crate::output::{Page, Section};
 use crate::report::chart::{Chart, Drawing, ScatterPoint};
-use crate::report::{Page, Section};
 use crate::runner::{RunSink, ScenarioRunner};
 use crate::scenario::Scenario;
 use crate::sweep::Sweep;
@@ -196,7 +196,7 @@ fn large_sweeps_are_thinned_with_a_note() {
     assert!(notes.iter().any(|note| note.contains("24 of 65 values of timeout are shown.")), "{notes:?}");
     let table = section(&page, "All settings").table.as_ref().expect("a table");
     assert_eq!(table.rows.len(), 195);
-    assert!(crate::report::to_html(&page).len() < 1_500_000);
+    assert!(crate::report::to_html(&page.clone().into()).len() < 1_500_000);
 }
 
 #[test]

@@ -14,7 +14,7 @@ pub(super) struct Asset {
 /// The style sheet.
 pub(super) const STYLE: Asset = Asset {
     text: include_str!("assets/page.css"),
-    checksum: "1JJtx9UzqDEWbXf8NEUybDVPy0Ccdx5OEAtxF3x6Tbs=",
+    checksum: "BfzuDsXehyEtjI5neqG6jGbr5fjG6ECTyHpc4gfntLU=",
     licence: "",
 };
 
@@ -43,7 +43,7 @@ pub(super) const SCRIPTS: [Asset; 3] = [
             include_str!("assets/points.js"),
             include_str!("assets/page.js"),
         ),
-        checksum: "5wksxQQn5VObjcgWYrUmQzSFJvYthe2k1idVuN8+EQ4=",
+        checksum: "LI9tkrYJlv+XjMBUGrTbkEUBneis9cT0flp0lOcoW2o=",
         licence: "",
     },
 ];

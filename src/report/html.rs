@@ -1,4 +1,4 @@
-//! Writes a page as an HTML file. Text and tables are readable without JavaScript. The data of charts is written as
+//! Writes a report as an HTML file. Text and tables are readable without JavaScript. The data of charts is written as
 //! JSON, which the scripts read.
 //!
 //! Texts come from scenario files, which are not trusted. Every text is escaped when it is written, and the content
@@ -6,122 +6,95 @@
 
 use super::assets::{self, Asset};
 use super::chart::Chart;
-use super::{Page, ReportTable, Section, json};
+use super::{Block, Report, ReportTable, json};
 
-/// Formats a page as HTML.
-pub fn to_html(page: &Page) -> String {
+/// Formats a report as HTML.
+pub fn to_html(report: &Report) -> String {
     let mut out = String::with_capacity(800_000);
     out.push_str("<!doctype html>\n<html lang=\"en\">\n");
-    write_head(&mut out, page);
-    out.push_str("<body>\n<a class=\"skip\" href=\"#report\">Skip to the report</a>\n");
-    out.push_str("<div class=\"sheet\">\n");
-    write_header(&mut out, page);
-    out.push_str("<main id=\"report\" tabindex=\"-1\">\n");
-    write_table_of_contents(&mut out, &page.sections);
-    let mut charts = 0;
-    for (index, section) in page.sections.iter().enumerate() {
-        write_section(&mut out, section, index + 1, &mut charts);
+    write_head(&mut out, report);
+    out.push_str("<body>\n<div class=\"sheet\">\n");
+    write_header(&mut out, report);
+    out.push_str("<main>\n");
+    // The chart comes first, so that a small screen shows it together with the answer.
+    let mut overview: Vec<&Block> = report.overview.iter().collect();
+    if let Some(chart) = overview.iter().position(|block| matches!(block, Block::Chart(_))) {
+        overview[..=chart].rotate_right(1);
     }
-    out.push_str("</main>\n");
-    if !page.footer.is_empty() {
-        out.push_str("<footer>\n");
-        write_paragraphs(&mut out, &page.footer, "");
-        out.push_str("</footer>\n");
+    let mut numbers = 1..;
+    for (block, number) in overview.into_iter().zip(&mut numbers) {
+        write_block(&mut out, block, number);
     }
-    out.push_str("</div>\n");
+    for section in report.details.iter().filter(|section| !section.blocks.is_empty()) {
+        out.push_str("<section>\n");
+        write_element(&mut out, "h2", "", &section.title);
+        for (block, number) in section.blocks.iter().zip(&mut numbers) {
+            write_block(&mut out, block, number);
+        }
+        out.push_str("</section>\n");
+    }
+    out.push_str("</main>\n<footer>\n");
+    write_paragraph(&mut out, "", &report.command);
+    report.footer.iter().for_each(|line| write_paragraph(&mut out, "", line));
+    write_paragraph(&mut out, "", concat!("hbsim ", env!("CARGO_PKG_VERSION")));
+    out.push_str("</footer>\n</div>\n");
     write_scripts(&mut out);
     out.push_str("</body>\n</html>\n");
     out
 }
 
-fn write_head(out: &mut String, page: &Page) {
+fn write_head(out: &mut String, report: &Report) {
     out.push_str("<head>\n<meta charset=\"utf-8\">\n<meta http-equiv=\"Content-Security-Policy\" content=\"");
     out.push_str(&assets::content_security_policy());
     out.push_str("\">\n<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n");
     out.push_str(
         "<meta name=\"color-scheme\" content=\"light dark\">\n<meta name=\"generator\" content=\"hbsim\">\n",
     );
-    write_element(out, "title", "", &page.title);
+    write_element(out, "title", "", &report.title);
     // No line break after the tag, because the checksum covers the whole content.
     out.push_str("<style>");
     out.push_str(assets::STYLE.text);
     out.push_str("</style>\n</head>\n");
 }
 
-fn write_header(out: &mut String, page: &Page) {
+fn write_header(out: &mut String, report: &Report) {
     out.push_str("<header>\n<button type=\"button\" id=\"theme\" hidden>Dark</button>\n");
-    write_element(out, "h1", "", &page.title);
-    if !page.subtitle.is_empty() {
-        write_element(out, "p", "subtitle", &page.subtitle);
+    if report.question.is_empty() {
+        write_element(out, "h1", "", &report.title);
+    } else {
+        write_paragraph(out, "name", &report.title);
+        write_element(out, "h1", "", &report.question);
     }
-    if !page.headline.is_empty() {
-        write_element(out, "p", "headline", &page.headline);
-    }
-    if !page.facts.is_empty() {
-        out.push_str("<dl class=\"facts\">\n");
-        for (name, fact) in &page.facts {
-            // Give long facts two or all columns.
-            out.push_str(match name.chars().count().max(fact.chars().count()) {
-                0..=48 => "<div>",
-                49..=120 => "<div class=\"wide\">",
-                _ => "<div class=\"whole\">",
-            });
-            write_element(out, "dt", "", name);
-            write_element(out, "dd", "", fact);
-            out.push_str("</div>\n");
+    write_paragraph(out, "answer", &report.answer);
+    write_paragraph(out, "setup", &report.setup);
+    out.push_str("<noscript><p class=\"note\">The charts need JavaScript.</p></noscript>\n</header>\n");
+}
+
+/// Writes a block. Each block of a page has another `number`.
+fn write_block(out: &mut String, block: &Block, number: usize) {
+    match block {
+        Block::Paragraph(text) => write_paragraph(out, "", text),
+        Block::Note(text) => write_paragraph(out, "note", text),
+        Block::Code(code) => write_element(out, "pre", "", code),
+        Block::Facts(facts) => {
+            out.push_str("<dl class=\"facts\">\n");
+            for (name, value) in facts {
+                write_element(out, "dt", "", name);
+                write_element(out, "dd", "", value);
+            }
+            out.push_str("</dl>\n");
         }
-        out.push_str("</dl>\n");
+        Block::Table(table) => write_table(out, table),
+        Block::Chart(chart) => write_chart(out, chart, number),
     }
-    out.push_str("<noscript><p class=\"note\">The charts need JavaScript. Their content is also described in the text and in the ");
-    out.push_str("tables below them.</p></noscript>\n</header>\n");
 }
 
-/// Shorter pages have no table of contents.
-const MIN_SECTIONS_FOR_CONTENTS: usize = 4;
-
-fn write_table_of_contents(out: &mut String, sections: &[Section]) {
-    if sections.len() < MIN_SECTIONS_FOR_CONTENTS {
-        return;
-    }
-    out.push_str("<nav aria-label=\"Contents\"><ol>\n");
-    for (number, section) in sections.iter().enumerate() {
-        out.push_str(&format!("<li><a href=\"#section-{}\">", number + 1));
-        push_escaped(out, &section.title);
-        out.push_str("</a></li>\n");
-    }
-    out.push_str("</ol></nav>\n");
-}
-
-fn write_section(out: &mut String, section: &Section, number: usize, charts: &mut usize) {
-    out.push_str(&format!("<section id=\"section-{number}\">\n"));
-    out.push_str(&format!("<h2 id=\"heading-{number}\">"));
-    push_escaped(out, &section.title);
-    out.push_str("</h2>\n");
-    write_paragraphs(out, &section.text, "");
-    let table = section.table.as_ref().filter(|table| !table.columns.is_empty());
-    for chart in &section.charts {
-        *charts += 1;
-        write_chart(out, chart, *charts, table.map(|_| number));
-    }
-    if let Some(table) = table {
-        write_table(out, table, number);
-    }
-    write_paragraphs(out, &section.notes, "note");
-    out.push_str("</section>\n");
-}
-
-/// Writes a chart. Screen reader users can skip it and go to the table with number `table`.
-fn write_chart(out: &mut String, chart: &Chart, number: usize, table: Option<usize>) {
+fn write_chart(out: &mut String, chart: &Chart, number: usize) {
     out.push_str(&format!(
         "<figure class=\"chart\" id=\"chart-{number}\">\n<figcaption id=\"chart-{number}-title\">"
     ));
     push_escaped(out, &chart.title);
     out.push_str("</figcaption>\n");
-    if let Some(table) = table {
-        out.push_str(&format!(
-            "<a class=\"skip\" href=\"#table-{table}\">Skip the chart and go to its table</a>\n"
-        ));
-    }
     out.push_str(&format!("<p class=\"summary\" id=\"chart-{number}-summary\">"));
     push_escaped(out, &chart.summary);
     out.push_str(&format!(
@@ -132,18 +105,17 @@ fn write_chart(out: &mut String, chart: &Chart, number: usize, table: Option<usi
     out.push_str("</script>\n</figure>\n");
 }
 
-fn write_table(out: &mut String, table: &ReportTable, number: usize) {
+fn write_table(out: &mut String, table: &ReportTable) {
     if table.collapsed {
         let rows = table.rows.len();
         let rows = if rows == 1 { "1 row".to_owned() } else { format!("{rows} rows") };
-        out.push_str(&format!("<details id=\"table-{number}\">\n<summary>Table with {rows}</summary>\n"));
+        out.push_str(&format!("<details>\n<summary>Table with {rows}</summary>\n"));
     }
     // Print long narrow tables in two columns.
     let class = if table.rows.len() > 40 && table.columns.len() <= 4 { "table long" } else { "table" };
-    let id = if table.collapsed { String::new() } else { format!(" id=\"table-{number}\"") };
     // Elements that can be scrolled must be reachable with the keyboard.
     out.push_str(&format!(
-        "<div class=\"{class}\"{id} tabindex=\"0\" role=\"group\" aria-labelledby=\"heading-{number}\">\n<table>\n<thead><tr>"
+        "<div class=\"{class}\" tabindex=\"0\" role=\"group\" aria-label=\"Table\">\n<table>\n<thead><tr>"
     ));
     let class = |column: usize| match table.columns.get(column) {
         Some(column) if column.is_numeric => "numeric",
@@ -171,8 +143,8 @@ fn write_table(out: &mut String, table: &ReportTable, number: usize) {
     }
 }
 
-fn write_paragraphs(out: &mut String, texts: &[String], class: &str) {
-    for text in texts {
+fn write_paragraph(out: &mut String, class: &str, text: &str) {
+    if !text.is_empty() {
         write_element(out, "p", class, text);
         out.push('\n');
     }

@@ -2,7 +2,7 @@ use sha2::{Digest, Sha256};
 
 use super::assets::{self, SCRIPTS, STYLE};
 use super::chart::{AxisUnit, Chart, Curve, Drawing, NumberAxis, VerticalLine};
-use super::{Page, ReportTable, Section, TableColumn, json, to_html};
+use super::{Block, Report, ReportTable, Section, json, to_html, to_text};
 
 /// The maximum size of a page in bytes.
 const LIMIT: usize = 1_500_000;
@@ -43,33 +43,46 @@ fn curves(name: &str, points: Vec<[f64; 2]>) -> Drawing {
 }
 
 /// A page with `text` in every place.
-fn page_of(text: &str) -> Page {
+fn page_of(text: &str) -> Report {
     let name = || text.to_owned();
     let chart = Chart { title: name(), summary: name(), drawing: curves(text, vec![[0.0, 1.0]]) };
-    let table = |collapsed| ReportTable {
-        columns: vec![TableColumn { name: name(), is_numeric: true }],
-        rows: vec![vec![name()], vec![name()]],
-        collapsed,
-    };
-    let section = |collapsed| Section {
+    let table = ReportTable::new(&[format!("#{text}")], vec![vec![name()], vec![name()]]);
+    let details = [
+        Block::Paragraph(name()),
+        Block::Note(name()),
+        Block::Code(name()),
+        Block::Table(table.clone().collapsed()),
+    ];
+    Report {
         title: name(),
-        text: vec![name()],
-        charts: vec![chart.clone()],
-        table: Some(table(collapsed)),
-        notes: vec![name()],
-    };
-    Page {
-        title: name(),
-        subtitle: name(),
-        headline: name(),
-        facts: vec![(name(), name())],
-        sections: vec![section(false), section(true), section(false), section(true)],
+        question: name(),
+        answer: name(),
+        setup: name(),
+        overview: vec![Block::Facts(vec![(name(), name())]), Block::Table(table), Block::Chart(chart)],
+        details: vec![Section::new(text, details)],
         footer: vec![name()],
+        command: name(),
+        ..Report::default()
     }
 }
 
+#[test]
+fn text_begins_with_the_answer_and_has_details_only_on_request() {
+    let rows = vec![vec!["gossip".to_owned(), "9 s".to_owned()]];
+    let table = ReportTable::new(&["name", "#detection\np99"], rows);
+    let report = Report {
+        overview: vec![Block::Facts(vec![("cost".to_owned(), "low".to_owned())])],
+        details: vec![Section::new("Empty", []), Section::new("More", [Block::Table(table)])],
+        answer: "Yes.".to_owned(),
+        ..Report::default()
+    };
+    assert_eq!(to_text(&report, false), "Yes.\n\ncost   low\n");
+    let details = "\nMore\n----\n\n        detection\nname          p99\ngossip        9 s\n";
+    assert_eq!(to_text(&report, true), to_text(&report, false) + details);
+}
+
 /// The HTML of a page without its scripts and styles.
-fn html_without_assets(page: &Page) -> String {
+fn html_without_assets(page: &Report) -> String {
     let mut text = to_html(page);
     for asset in SCRIPTS.iter().chain([&STYLE]) {
         assert_eq!(text.matches(asset.text).count(), 1);
@@ -163,7 +176,7 @@ fn bundled_libraries_are_unmodified() {
     for script in [&d3, &plot] {
         let sum: String = Sha256::digest(script.text).iter().map(|byte| format!("{byte:02x}")).collect();
         assert!(readme.contains(&sum), "assets/README.md must contain {sum}");
-        assert!(to_html(&Page::default()).contains(script.licence), "the page contains the licence");
+        assert!(to_html(&Report::default()).contains(script.licence), "the page contains the licence");
     }
 }
 
@@ -194,9 +207,8 @@ fn assets_can_be_embedded_in_html() {
 fn html_tables_are_accessible() {
     let page = html_without_assets(&page_of("a name"));
     assert!(page.contains("<th scope=\"col\" class=\"numeric\">a name</th>"));
-    assert!(page.contains("<details id=\"table-2\">\n<summary>Table with 2 rows</summary>"));
-    assert_eq!(page.matches("class=\"skip\" href=\"#table-").count(), 4, "one for each chart");
-    assert_eq!(page.matches("tabindex=\"0\" role=\"group\"").count(), 4);
-    assert_eq!(page.matches("role=\"img\"").count(), 4);
+    assert!(page.contains("<details>\n<summary>Table with 2 rows</summary>"));
+    assert_eq!(page.matches("tabindex=\"0\" role=\"group\"").count(), 2);
+    assert_eq!(page.matches("role=\"img\"").count(), 1);
     assert!(page.contains("<noscript>"));
 }

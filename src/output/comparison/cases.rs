@@ -7,7 +7,7 @@ use crate::engine::digest::Digest;
 use crate::numbers::{format_number, format_seconds};
 use crate::output::summary::Summary;
 use crate::output::sweep::align_columns_by_name;
-use crate::output::text::push_wrapped;
+use crate::report::push_wrapped;
 
 /// One scenario in all cases.
 pub struct ScenarioCases {

@@ -16,12 +16,12 @@ pub(super) use sentences::DifferenceSentences;
 use std::fmt::{self, Write as _};
 
 use super::summary::Summary;
-use super::text::push_wrapped;
 use crate::engine::cluster::NodeId;
 use crate::engine::time::Time;
 use crate::metrics;
 use crate::metrics::{MetricDifference, RunContributions, RunRecord, ScenarioMetrics};
 use crate::numbers::format_number;
+use crate::report::push_wrapped;
 use crate::scenario::Scenario;
 use crate::statistics::Estimate;
 

@@ -8,7 +8,7 @@ use crate::numbers::{format_number, format_seconds};
 use crate::output::charts::{format_estimate, is_bound, section, table, version};
 use crate::output::comparison::COLUMN_EXPLANATIONS;
 use crate::output::{CaseComparison, ComparedScenario};
-use crate::report::{Page, Section};
+use crate::output::{Page, Section};
 
 /// Texts of the page that do not come from the results.
 pub struct ComparisonPageTexts {

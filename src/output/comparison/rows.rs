@@ -5,7 +5,7 @@ use std::io;
 use super::ComparedScenario;
 use crate::metrics::{IntervalMethod, MetricDifference, NoIntervalReason};
 use crate::numbers::precise_number;
-use crate::output::json::write_rows_json;
+use crate::output::write_rows_json;
 use crate::statistics::ComparisonEstimate;
 
 /// The names of the columns.

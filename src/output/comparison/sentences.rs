@@ -3,7 +3,7 @@
 use super::{ComparedScenario, UnpairedReason};
 use crate::metrics::{MetricDifference, NoIntervalReason};
 use crate::numbers::{format_number, format_ratio, format_seconds, format_seconds_in_one_unit};
-use crate::output::text::{WIDTH, wrap_text};
+use crate::report::{WIDTH, wrap_text};
 use crate::statistics::{ComparisonEstimate, Estimate, Interval};
 
 /// The differences of several scenarios from the first.

@@ -4,11 +4,12 @@ use super::distribution::{confidence_band, cumulative_steps};
 use super::page::RunPage;
 use crate::metrics::{CrashDuration, DetectedBy};
 use crate::numbers::{format_number, format_seconds};
+use crate::output::Section;
 use crate::output::charts::{format_estimate, round_for_chart, section, share_axis, table, time_axis};
 use crate::output::comparison::COLUMN_EXPLANATIONS;
 use crate::output::run::{observers_text, predicted_detection};
+use crate::report::ReportTable;
 use crate::report::chart::{Chart, Curve, Drawing, VerticalLine};
-use crate::report::{ReportTable, Section};
 use crate::statistics::PooledSamples;
 use crate::theory::{PredictedValue, Prediction};
 

@@ -9,7 +9,7 @@ use crate::metrics::RunRecord;
 use crate::output::numbers::format_number;
 use crate::output::run::chart_data::round_bin_width;
 use crate::output::sparkline::sparkline;
-use crate::output::text::WIDTH;
+use crate::report::WIDTH;
 use crate::runner::RunSink;
 use crate::scenario::Scenario;
 

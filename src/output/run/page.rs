@@ -7,8 +7,8 @@ use crate::numbers::format_number;
 use crate::output::charts::{left_out_note, round_for_chart, section, table, version};
 use crate::output::run::chart_data::ChartData;
 use crate::output::run::{NotesStatus, RunReport, author_notes, detector_text, nodes_text, runs_text};
+use crate::output::{Page, Section};
 use crate::output::{Summary, Timeline};
-use crate::report::{Page, Section};
 use crate::scenario::Scenario;
 
 /// The data of a report page.

@@ -2,8 +2,8 @@
 
 use super::page::RunPage;
 use crate::output::Explanation;
+use crate::output::Section;
 use crate::output::charts::{section, table};
-use crate::report::Section;
 
 /// The section with all claims of theory, and whether the runs agree.
 pub(in crate::output) fn theory_section(page: &RunPage<'_>) -> Section {

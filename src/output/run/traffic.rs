@@ -2,10 +2,10 @@
 
 use super::page::RunPage;
 use crate::numbers::{format_number, format_seconds};
+use crate::output::Section;
 use crate::output::charts::{
     error_bar, format_estimate, interval_ends, number_axis, round_for_chart, section, table, time_axis,
 };
-use crate::report::Section;
 use crate::report::chart::{Chart, Curve, Drawing, ErrorBar};
 use crate::statistics::{self, Estimate};
 

@@ -5,11 +5,11 @@ use super::page::RunPage;
 use crate::engine::outcome::run_outcome::Cause;
 use crate::metrics;
 use crate::numbers::{format_number, format_seconds};
+use crate::output::Section;
 use crate::output::charts::{
     format_estimate, number_axis, round_for_chart, section, share_axis, table, time_axis,
 };
 use crate::output::run::WRONG_OPINION_CAUSES;
-use crate::report::Section;
 use crate::report::chart::{Chart, Curve, Drawing, StackedBar};
 
 /// The section about wrong opinions.

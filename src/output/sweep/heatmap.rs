@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use super::matrix::{Matrix, last_segment, time_unit};
 use super::shades::{Shades, UNKNOWN, ZERO};
 use super::table::{CellTable, TableRow};
-use crate::output::text::{WIDTH, push_wrapped};
+use crate::report::{WIDTH, push_wrapped};
 
 /// With fewer cells than this, numbers are easy enough to read.
 const MIN_CELLS: usize = 25;

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use super::table::{CellTable, TableRow, format_tiny_rate, margin};
 use crate::numbers::{format_number, format_ratio, round_to_two_digits};
-use crate::output::text::WIDTH;
+use crate::report::WIDTH;
 use crate::statistics::{Estimate, Interval};
 
 /// With fewer cells than this, a plain table is easier to read.

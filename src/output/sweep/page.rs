@@ -9,9 +9,9 @@ use crate::engine::digest::Digest;
 use crate::engine::time::Span;
 use crate::numbers::{format_number, format_seconds};
 use crate::output::CellRow;
+use crate::output::Page;
 use crate::output::charts::{is_bound, plotted_value, section, upper_bound, version};
 use crate::output::{charts, pareto};
-use crate::report::Page;
 use crate::statistics::Estimate;
 use crate::sweep::SweepAxis;
 

@@ -4,7 +4,7 @@ use super::heatmap::maps;
 use super::matrix::matrices;
 use super::{CellRow, align_columns};
 use crate::numbers::{format_number, format_seconds, round_to_two_digits};
-use crate::output::text::WIDTH;
+use crate::report::WIDTH;
 use crate::statistics::{Estimate, Interval};
 use crate::sweep::SweepAxis;
 

@@ -8,8 +8,8 @@ use crate::output::charts::{
 };
 use crate::output::pareto;
 use crate::output::tuning::{verdict_text, write_settings_csv};
+use crate::output::{Page, Section};
 use crate::report::chart::{Chart, Drawing, ScatterPoint};
-use crate::report::{Page, Section};
 use crate::statistics::Interval;
 use crate::tuning::{FalsePositivesGoal, Goals, TuningResult};
 

@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 
 use crate::numbers::precise_number;
-use crate::output::json::write_rows_json;
+use crate::output::write_rows_json;
 use crate::statistics::Interval;
 use crate::tuning::{FalsePositivesGoal, GoalResult, GoalStatus, Goals, Trial, TuningResult};
 

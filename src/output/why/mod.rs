@@ -10,7 +10,6 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
-use super::text::push_wrapped;
 use crate::engine::cluster::{NodeId, Pair};
 use crate::engine::event_log::{
     ActiveFault, Event, EventFilter, MessageStep, Period, ROLE_MESSAGE, RecordedEvents, Silence, TimedEvent,
@@ -19,6 +18,7 @@ use crate::engine::network::partitions::Partitions;
 use crate::engine::outcome::run_outcome::{Cause, CrashRecord, Outcome, WrongOpinion, WrongOpinionEnd};
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{DegradedLinks, FaultEffect, Opinion};
+use crate::report::push_wrapped;
 use crate::scenario::Scenario;
 
 /// The wrong opinion or the crash to explain.

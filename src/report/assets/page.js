@@ -64,15 +64,6 @@ addEventListener("afterprint", () => {
   for (const chart of charts) draw(chart, chart.figure.clientWidth);
 });
 
-// A link to a collapsed table expands it.
-addEventListener("hashchange", () => {
-  const target = document.getElementById(location.hash.slice(1));
-  if (target instanceof HTMLDetailsElement) {
-    target.open = true;
-    target.querySelector("summary").focus();
-  }
-});
-
 const theme = document.getElementById("theme");
 const isDark = () => {
   const chosen = document.documentElement.dataset.theme;

@@ -3,12 +3,12 @@
 use super::FALSE_POSITIVES_LABEL;
 use super::side_by_side::MAX_SCENARIOS;
 use crate::numbers::{format_number, format_seconds};
+use crate::output::Section;
 use crate::output::charts::{
     error_bar, format_estimate, left_out_note, logarithmic, number_axis, section, table,
 };
 use crate::output::comparison::COLUMN_EXPLANATIONS;
 use crate::output::{CaseComparison, ComparedScenario};
-use crate::report::Section;
 use crate::report::chart::{Chart, Drawing, ErrorBar};
 
 /// The false positives of all scenarios, with one colour for each case.

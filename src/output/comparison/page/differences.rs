@@ -4,12 +4,12 @@ use super::side_by_side::MAX_SCENARIOS;
 use crate::metrics::MetricDifference;
 use crate::numbers::{format_number, format_seconds};
 use crate::output::ComparedScenario;
+use crate::output::Section;
 use crate::output::charts::{
     format_estimate, interval_ends, left_out_note, logarithmic, number_axis, round_for_chart, section, table,
     time_axis,
 };
 use crate::output::comparison::DifferenceSentences;
-use crate::report::Section;
 use crate::report::chart::{Chart, Drawing, ErrorBar};
 use crate::statistics::ComparisonEstimate;
 

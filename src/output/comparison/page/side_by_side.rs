@@ -4,13 +4,13 @@ use super::FALSE_POSITIVES_LABEL;
 use crate::metrics::DetectedBy;
 use crate::numbers::{format_number, format_seconds};
 use crate::output::ComparedScenario;
+use crate::output::Section;
 use crate::output::charts::{
     error_bar, finite_interval, format_estimate, is_bound, left_out_note, logarithmic, number_axis,
     plotted_value, round_for_chart, section, time_axis, upper_bound,
 };
 use crate::output::pareto;
 use crate::output::run::observers_text;
-use crate::report::Section;
 use crate::report::chart::{Chart, Drawing, ErrorBar, NumberAxis, ScatterPoint};
 use crate::statistics::Estimate;
 

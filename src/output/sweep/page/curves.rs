@@ -2,11 +2,11 @@
 
 use super::{DETECTION_LABEL, FALSE_POSITIVES_LABEL, SweepCell, SweepPage, SweptKey};
 use crate::numbers::{format_number, format_seconds};
+use crate::output::Section;
 use crate::output::charts::{
     error_bar, finite_interval, is_bound, left_out_note, logarithmic, number_axis, plotted_value,
     round_for_chart, section, time_axis,
 };
-use crate::report::Section;
 use crate::report::chart::{Chart, Curve, Drawing, ErrorBar, NumberAxis};
 use crate::statistics::Estimate;
 

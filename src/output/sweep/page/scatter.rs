@@ -2,11 +2,11 @@
 
 use super::{DETECTION_LABEL, FALSE_POSITIVES_LABEL, SweepCell, SweepPage};
 use crate::numbers::format_number;
+use crate::output::Section;
 use crate::output::charts::{
     finite_interval, is_bound, left_out_note, logarithmic, number_axis, plotted_value, round_for_chart,
     section, time_axis,
 };
-use crate::report::Section;
 use crate::report::chart::{Chart, Drawing, ScatterPoint};
 
 /// The maximum number of points.

@@ -2,8 +2,8 @@
 
 use super::{SweepCell, SweepPage};
 use crate::numbers::{format_number, format_seconds};
+use crate::output::Section;
 use crate::output::charts::{format_estimate, section, table};
-use crate::report::Section;
 
 /// The table of all cells.
 pub(super) fn measures_table(page: &SweepPage) -> Section {

@@ -1,12 +1,32 @@
-//! Unusual report pages: empty ones, very large ones, and ones with hostile texts.
+//! Writes unusual reports for the browser test: empty charts, very large ones, and hostile texts. All figures are
+//! invented. Run it with `cargo run --example gallery FOLDER`.
+
+use std::path::PathBuf;
 
 use hbsim::report::chart::{
-    AxisUnit, CategoryAxis, ConditionPeriod, Curve, Drawing, ErrorBar, HeatmapCell, Lane, NodeCondition,
-    NumberAxis, OpinionPeriod, ScatterPoint, StackedBar, VerticalLine,
+    AxisUnit, CategoryAxis, Chart, ConditionPeriod, Curve, Drawing, ErrorBar, HeatmapCell, Lane,
+    NodeCondition, NumberAxis, OpinionPeriod, ScatterPoint, StackedBar, VerticalLine,
 };
-use hbsim::report::{Page, Section};
+use hbsim::report::{Block, Report, ReportTable, Section, to_html};
 
-use crate::ordinary::{Random, axis, chart, table};
+fn main() -> std::io::Result<()> {
+    let folder = PathBuf::from(std::env::args().nth(1).unwrap_or_else(|| "target/gallery".to_owned()));
+    std::fs::create_dir_all(&folder)?;
+    for (name, report) in [("empty", empty()), ("hostile", hostile()), ("huge", huge())] {
+        std::fs::write(folder.join(format!("{name}.html")), to_html(&report))?;
+    }
+    Ok(())
+}
+
+/// A small random number generator that returns the same numbers between 0 and 1 each time.
+struct Random(u64);
+
+impl Random {
+    fn next(&mut self) -> f64 {
+        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        (self.0 >> 33) as f64 / (1_u64 << 31) as f64
+    }
+}
 
 /// How many elements each kind of chart has.
 struct Amount {
@@ -124,11 +144,11 @@ fn drawings(
 }
 
 fn section(kind: &str, drawing: Drawing) -> Section {
-    Section { title: kind.to_owned(), charts: vec![chart(kind, "", drawing)], ..Section::default() }
+    Section::new(kind, [Block::Chart(Chart { title: kind.to_owned(), summary: kind.to_owned(), drawing })])
 }
 
 /// Charts without data, and charts with values that are not numbers.
-pub(crate) fn empty() -> Page {
+fn empty() -> Report {
     let none = Amount {
         curves: 0,
         curve_points: 0,
@@ -165,15 +185,15 @@ pub(crate) fn empty() -> Page {
         points: vec![[0.0, f64::NAN], [1.0, 0.0], [2.0, f64::INFINITY], [3.0, 1.0]],
         band: vec![[0.0, f64::NEG_INFINITY, f64::NAN]],
     };
-    let axis = |logarithmic| axis("odd", AxisUnit::Share, logarithmic);
+    let axis = |logarithmic| NumberAxis { label: "odd".into(), unit: AxisUnit::Share, logarithmic };
     let curves =
         Drawing::Curves { x: axis(false), y: axis(true), curves: vec![odd], vertical_lines: Vec::new() };
     sections.push(section("Curves", curves));
-    Page { title: "Empty".into(), sections, ..Page::default() }
+    Report { title: "Empty".into(), details: sections, ..Report::default() }
 }
 
 /// Texts that would be dangerous if they ever became markup or script.
-pub(crate) const HOSTILE: [&str; 9] = [
+const HOSTILE: [&str; 9] = [
     "</script><script>alert('hostile')</script>",
     "<img src=x onerror=alert('hostile')>",
     "\"><svg onload=alert('hostile')><title>",
@@ -186,7 +206,7 @@ pub(crate) const HOSTILE: [&str; 9] = [
 ];
 
 /// Hostile texts in every place of a page.
-pub(crate) fn hostile() -> Page {
+fn hostile() -> Report {
     let mut counter = 0;
     let mut name = || {
         counter += 1;
@@ -203,31 +223,33 @@ pub(crate) fn hostile() -> Page {
         grid_size: 9,
         points: 201,
     };
-    let mut sections: Vec<Section> = drawings(&amount, &mut name, false)
+    let details = drawings(&amount, &mut name, false)
         .into_iter()
-        .map(|(_, drawing)| Section {
-            title: name(),
-            text: vec![name(), name()],
-            charts: vec![chart(&name(), &name(), drawing)],
-            table: table(&HOSTILE, vec![HOSTILE.map(str::to_owned).to_vec(); 3], true),
-            notes: vec![name()],
-        })
+        .map(|(_, drawing)| section(&name(), drawing))
         .collect();
-    for section in sections.iter_mut().step_by(2) {
-        section.table.iter_mut().for_each(|table| table.collapsed = false);
-    }
-    Page {
-        title: HOSTILE[0].to_owned(),
-        subtitle: HOSTILE[1].to_owned(),
-        headline: HOSTILE[2].to_owned(),
-        facts: HOSTILE.map(|text| (text.to_owned(), text.to_owned())).to_vec(),
-        sections,
+    let table = ReportTable::new(&HOSTILE, vec![HOSTILE.map(str::to_owned).to_vec(); 3]);
+    Report {
+        title: name(),
+        question: name(),
+        answer: name(),
+        setup: name(),
+        overview: vec![
+            Block::Paragraph(name()),
+            Block::Note(name()),
+            Block::Code(name()),
+            Block::Facts(HOSTILE.map(|text| (text.to_owned(), text.to_owned())).to_vec()),
+            Block::Table(table.clone()),
+            Block::Table(table.collapsed()),
+        ],
+        details,
         footer: HOSTILE.map(str::to_owned).to_vec(),
+        command: name(),
+        ..Report::default()
     }
 }
 
 /// Very large charts.
-pub(crate) fn huge() -> Page {
+fn huge() -> Report {
     let amount = Amount {
         curves: 10,
         curve_points: 2500,
@@ -246,5 +268,5 @@ pub(crate) fn huge() -> Page {
     };
     let sections =
         drawings(&amount, name, true).into_iter().map(|(kind, drawing)| section(kind, drawing)).collect();
-    Page { title: "Huge".into(), sections, ..Page::default() }
+    Report { title: "Huge".into(), details: sections, ..Report::default() }
 }

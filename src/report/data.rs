@@ -1,53 +1,37 @@
-//! Writes tables as JSON: an array of objects with the column names as keys.
+//! Tables for other programs, as CSV and JSON.
 
-use std::borrow::Borrow;
 use std::io::{self, Write};
 
 use serde::{Serialize, Serializer};
 use serde_json::value::RawValue;
 
-use super::numbers::precise_number;
-use super::summary::Summary;
+use crate::numbers::precise_number;
 
-/// Writes the summaries as an array of objects.
-pub fn write_summaries_json(summaries: &[impl Borrow<Summary>], to: impl Write) -> io::Result<()> {
-    let rows = summaries.iter().map(|summary| summary.borrow().cells());
-    write_rows_json(&Summary::columns(), rows, to)
+/// A table for other programs.
+#[derive(Clone, Debug, Default)]
+pub struct DataTable {
+    /// The names of the columns.
+    pub columns: Vec<String>,
+    /// The rows. A cell without a value is empty.
+    pub rows: Vec<Vec<String>>,
 }
 
-/// Writes rows as an array of objects.
-pub fn write_rows_json(
-    columns: &[String],
-    rows: impl IntoIterator<Item = Vec<String>>,
-    to: impl Write,
-) -> io::Result<()> {
-    let mut table = JsonTableWriter::begin(columns.to_vec(), to)?;
-    rows.into_iter().try_for_each(|cells| table.add(&cells))?;
-    table.finish()
-}
-
-/// Writes rows one by one, so that they need not fit into memory.
-pub(super) struct JsonTableWriter<W: Write> {
-    columns: Vec<String>,
-    to: W,
-    has_rows: bool,
-}
-
-impl<W: Write> JsonTableWriter<W> {
-    pub(super) fn begin(columns: Vec<String>, mut to: W) -> io::Result<JsonTableWriter<W>> {
-        write!(to, "[")?;
-        Ok(JsonTableWriter { columns, to, has_rows: false })
+impl DataTable {
+    /// Writes the table as CSV.
+    pub fn write_csv(&self, to: impl Write) -> io::Result<()> {
+        let mut table = csv::Writer::from_writer(to);
+        table.write_record(&self.columns)?;
+        self.rows.iter().try_for_each(|row| table.write_record(row))?;
+        table.flush()
     }
 
-    pub(super) fn add(&mut self, cells: &[String]) -> io::Result<()> {
-        let row = serde_json::to_string_pretty(&Row { columns: &self.columns, cells })?;
-        let separator = if std::mem::replace(&mut self.has_rows, true) { "," } else { "" };
-        write!(self.to, "{separator}\n  {}", row.replace('\n', "\n  "))
-    }
-
-    pub(super) fn finish(mut self) -> io::Result<()> {
-        writeln!(self.to, "{}]", if self.has_rows { "\n" } else { "" })?;
-        self.to.flush()
+    /// Writes the table as an array of objects with the column names as keys.
+    pub fn write_json(&self, mut to: impl Write) -> io::Result<()> {
+        let rows: Vec<Row<'_>> =
+            self.rows.iter().map(|cells| Row { columns: &self.columns, cells }).collect();
+        serde_json::to_writer_pretty(&mut to, &rows)?;
+        writeln!(to)?;
+        to.flush()
     }
 }
 
@@ -87,10 +71,7 @@ impl Serialize for Cell<'_> {
 }
 
 /// Writes a number with the digits of [`precise_number`], or null. For `#[serde(serialize_with)]`.
-pub(super) fn serialize_precisely<S: Serializer>(
-    value: &Option<f64>,
-    serializer: S,
-) -> Result<S::Ok, S::Error> {
+pub fn serialize_precisely<S: Serializer>(value: &Option<f64>, serializer: S) -> Result<S::Ok, S::Error> {
     Cell { column: "", text: &value.map(precise_number).unwrap_or_default() }.serialize(serializer)
 }
 

@@ -1,0 +1,153 @@
+//! Formats a report as text.
+
+use super::text_chart::chart_text;
+use super::{Block, Report, ReportTable};
+
+/// The width of text output in characters.
+pub const WIDTH: usize = 80;
+
+/// Formats the answer and the overview of a report, and with `all` also its details.
+pub fn to_text(report: &Report, all: bool) -> String {
+    let mut parts = vec![wrapped(&report.answer) + &wrapped(&report.setup)];
+    parts.extend(report.overview.iter().map(block_text));
+    for section in report.details.iter().filter(|_| all) {
+        let blocks: Vec<String> = section.blocks.iter().map(block_text).collect();
+        if blocks.iter().any(|block| !block.is_empty()) {
+            let underline = "-".repeat(section.title.chars().count().min(WIDTH));
+            parts.push(wrapped(&section.title) + &wrapped(&underline));
+            parts.extend(blocks);
+        }
+    }
+    parts.push(report.footer.iter().map(|line| wrapped(line)).collect());
+    parts.retain(|part| !part.is_empty());
+    parts.join("\n")
+}
+
+fn block_text(block: &Block) -> String {
+    match block {
+        Block::Paragraph(text) | Block::Note(text) => wrapped(text),
+        Block::Code(code) => code.lines().map(|line| format!("    {line}\n")).collect(),
+        Block::Facts(facts) => facts_text(facts),
+        Block::Table(table) => table.to_text(),
+        Block::Chart(chart) => chart_text(chart),
+    }
+}
+
+/// Names and values in two columns. A very long name has a line of its own.
+fn facts_text(facts: &[(String, String)]) -> String {
+    let lengths = facts.iter().map(|(name, _)| name.chars().count());
+    let width = lengths.filter(|length| *length <= WIDTH / 2).max().unwrap_or(0);
+    let mut text = String::new();
+    for (name, value) in facts {
+        let mut name = name.as_str();
+        if name.chars().count() > width {
+            push_wrapped(&mut text, "", std::mem::take(&mut name));
+        }
+        push_wrapped(&mut text, &format!("{name:<width$}   "), value);
+    }
+    text
+}
+
+impl ReportTable {
+    /// The table with aligned columns.
+    pub fn to_text(&self) -> String {
+        let height = self.columns.iter().map(|column| column.name.lines().count()).max().unwrap_or(0);
+        let mut lines: Vec<Vec<&str>> = Vec::new();
+        for from_below in (0..height).rev() {
+            let names = self.columns.iter().map(|column| column.name.lines().nth_back(from_below));
+            lines.push(names.map(Option::unwrap_or_default).collect());
+        }
+        lines.extend(self.rows.iter().map(|row| row.iter().map(String::as_str).collect()));
+        let width = |column| {
+            lines.iter().filter_map(|line| line.get(column)).map(|cell: &&str| cell.chars().count()).max()
+        };
+        let widths: Vec<usize> = (0..self.columns.len()).map(|column| width(column).unwrap_or(0)).collect();
+
+        let mut text = String::new();
+        for line in &lines {
+            let mut aligned = String::new();
+            for ((cell, column), width) in line.iter().zip(&self.columns).zip(&widths) {
+                aligned += &if column.is_numeric {
+                    format!("{cell:>width$}  ")
+                } else {
+                    format!("{cell:<width$}  ")
+                };
+            }
+            text.push_str(aligned.trim_end());
+            text.push('\n');
+        }
+        text
+    }
+}
+
+fn wrapped(text: &str) -> String {
+    wrap_text(text, WIDTH).into_iter().map(|line| line + "\n").collect()
+}
+
+/// Adds a text in lines of at most 80 characters. The first one starts with `margin`, the others with as many
+/// spaces.
+pub fn push_wrapped(page: &mut String, margin: &str, text: &str) {
+    let indent = margin.chars().count();
+    let mut margin = margin.to_owned();
+    for line in wrap_text(text, WIDTH - indent) {
+        page.push_str(&margin);
+        page.push_str(&line);
+        page.push('\n');
+        margin = " ".repeat(indent);
+    }
+}
+
+/// Breaks a text into lines of at most `width` characters. Longer words are split.
+pub fn wrap_text(text: &str, width: usize) -> Vec<String> {
+    let mut lines: Vec<String> = Vec::new();
+    for word in words(text).iter().flat_map(|word| split_word(word, width)) {
+        match lines.last_mut() {
+            Some(line) if line.chars().count() + 1 + word.chars().count() <= width => {
+                line.push(' ');
+                line.push_str(&word);
+            }
+            _ => lines.push(word),
+        }
+    }
+    lines
+}
+
+/// The words of a text. A number and its unit are one word.
+fn words(text: &str) -> Vec<String> {
+    let mut words: Vec<String> = Vec::new();
+    for word in text.split_whitespace() {
+        let is_unit =
+            ["s", "ms", "us", "min", "h", "%"].contains(&word.trim_end_matches(['.', ',', ';', ':', ')']));
+        match words.last_mut() {
+            Some(number) if is_unit && number.ends_with(|c: char| c.is_ascii_digit()) => {
+                number.push(' ');
+                number.push_str(word);
+            }
+            _ => words.push(word.to_owned()),
+        }
+    }
+    words
+}
+
+/// Splits a word into pieces of at most `width` characters.
+fn split_word(word: &str, width: usize) -> Vec<String> {
+    let letters: Vec<char> = word.chars().collect();
+    letters.chunks(width).map(String::from_iter).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lines_end_between_words_but_not_between_a_number_and_its_unit() {
+        for (text, width, lines) in [
+            ("", 10, &[][..]),
+            ("one two  three", 8, &["one two", "three"]),
+            ("after 12.5 s, then", 10, &["after", "12.5 s,", "then"]),
+            ("abcdefgh", 5, &["abcde", "fgh"]),
+        ] {
+            assert_eq!(wrap_text(text, width), lines, "{text}");
+        }
+    }
+}
