@@ -34,7 +34,7 @@ pub(super) fn why(arguments: &WhyArguments) -> Result<(), CliError> {
         simulation.simulate(replication, event_filter, &control).ok_or(RunnerError::Interrupted)?;
     let is_cheap = RunCost::of(&simulation).events <= MAX_EVENTS_TO_TRY;
     let interrupted = Cell::new(false);
-    let helps = |setting: &str| {
+    let helps = |setting: &str, is_better: &dyn Fn(&Outcome) -> bool| {
         // Settings that are invalid for this scenario are not suggested.
         let Ok(scenario) = arguments.source.read_with(&text, Some(setting)) else { return false };
         if !is_cheap {
@@ -43,7 +43,7 @@ pub(super) fn why(arguments: &WhyArguments) -> Result<(), CliError> {
         let outcome =
             ScenarioRunner { scenario: &scenario, by_second: false }.simulate(replication, None, &control);
         interrupted.set(interrupted.get() || outcome.is_none());
-        outcome.is_some_and(|outcome| incident.is_prevented_in(&outcome.outcome))
+        outcome.is_some_and(|outcome| is_better(&outcome.outcome))
     };
     let report = incident.explain(&recorded.event_log, &helps);
     if interrupted.get() {

@@ -119,6 +119,11 @@ impl Misses {
         }
     }
 
+    /// If misses are counted by ticks, one of the deadlines. All others are whole intervals later.
+    pub fn tick_deadline(&self) -> Option<Time> {
+        (self.count_by == Some(MissCounting::Ticks)).then(|| self.deadline(&self.start(Time::ZERO)))
+    }
+
     fn missed_time(&self) -> Span {
         self.missed_time_of(self.interval)
     }

@@ -15,10 +15,11 @@ mod wrong_opinions;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::cluster::{Cluster, NodeId, Pair};
-use super::outcome::run_outcome::{CrashRecord, MissingCounts, Outcome, WrongOpinion, WrongOpinionEnd};
+use super::outcome::run_outcome::{MissingCounts, Outcome, WrongOpinion, WrongOpinionEnd};
 use super::time::{Span, Time};
 use super::traits::{Authority, Properties, Watches};
 use availability::SplitBrain;
+use crashes::OpenCrash;
 pub use leadership::ElectionRole;
 use leadership::Leaders;
 use pair_stats_table::PairStatsTable;
@@ -93,6 +94,8 @@ pub struct Scorer {
     observer_counts: Vec<u32>,
     /// The number of subjects without an observer.
     unwatched: u64,
+    /// How many of them are up.
+    unwatched_up: u32,
     /// The present leaders, if nodes elect one.
     leaders: Option<Leaders>,
     /// Pairs of nodes that have marked each other down.
@@ -100,7 +103,7 @@ pub struct Scorer {
     /// Until when node time and pair time have been added up.
     counted_until: Time,
     /// Crashes of nodes that have not restarted, by node.
-    open_crashes: BTreeMap<NodeId, CrashRecord>,
+    open_crashes: BTreeMap<NodeId, OpenCrash>,
     /// Results for each pair.
     pair_stats: PairStatsTable,
     outcome: Outcome,
@@ -139,6 +142,7 @@ impl Scorer {
             pairs_are_watched: pairs.is_none(),
             observer_counts: if watched { vec![0; counted_nodes as usize] } else { Vec::new() },
             unwatched: if watched { u64::from(counted_nodes) } else { 0 },
+            unwatched_up: if watched { counted_nodes } else { 0 },
             leaders: properties.elects_leader.then(|| Leaders::new(count_from)),
             split_brain: SplitBrain::default(),
             counted_until: Time::ZERO,
@@ -175,6 +179,7 @@ impl Scorer {
 
     /// An observer starts to watch a subject anew and knows nothing about it.
     pub fn reset_opinion(&mut self, pair: Pair, now: Time) {
+        self.keep_detection_by(pair, now);
         self.trust(pair, now);
         self.end_declaration(pair, now);
         self.drop_opinion(pair, now);
@@ -220,6 +225,7 @@ impl Scorer {
         }
         self.observer_counts[subject.index()] = observers + 1;
         self.unwatched -= u64::from(observers == 0);
+        self.unwatched_up -= u32::from(observers == 0 && !self.down[subject.index()]);
         self.pairs_up += u64::from(self.pairs_are_watched && !self.down[subject.index()]);
     }
 
@@ -232,7 +238,13 @@ impl Scorer {
         }
         self.observer_counts[subject.index()] = observers - 1;
         self.unwatched += u64::from(observers == 1);
+        self.unwatched_up += u32::from(observers == 1 && !self.down[subject.index()]);
         self.pairs_up -= u64::from(self.pairs_are_watched && !self.down[subject.index()]);
+    }
+
+    /// Whether `node` should have an observer, but has none.
+    fn is_unwatched(&self, node: NodeId) -> bool {
+        self.observer_counts.get(node.index()) == Some(&0)
     }
 
     /// How many observers watch `node`, if these pairs count.
@@ -244,6 +256,7 @@ impl Scorer {
     /// A node changes its role. When a node becomes the leader, declarations by crashed nodes end.
     pub fn set_election_role(&mut self, node: NodeId, role: ElectionRole, now: Time) {
         if role == ElectionRole::Leader {
+            self.open_crashes().into_iter().for_each(|crashed| self.keep_detection(crashed, now));
             self.drop_declarations_of_crashed(now);
         }
         if let Some(leaders) = &mut self.leaders {
@@ -264,13 +277,15 @@ impl Scorer {
             while let Some(observer) = self.subjects[&subject].wrong_opinions.keys().next().copied() {
                 self.end_wrong_opinion(Pair { observer, subject }, end, WrongOpinionEnd::RunEnded);
             }
-            self.end_false_downtime(subject, end);
+            self.count_if_stuck_down(subject, end);
+            self.cut_off_false_downtime(subject, end);
         }
         self.add_split_brain_time(end);
         let (pairs, omitted) = self.pair_stats.finish((self.count_from, end), !self.pairs_are_watched);
         (self.outcome.pairs, self.outcome.pairs_omitted) = (pairs, omitted);
         self.outcome.leadership = self.leaders.map(|leaders| leaders.finish(end));
         self.outcome.crashes.sort_by_key(|crash| (crash.at, crash.node));
+        self.outcome.end = end;
         self.outcome.finish_digest();
         self.outcome
     }
@@ -280,6 +295,10 @@ impl Scorer {
         let nanos = u128::from(self.counted_span(self.counted_until, now).nanos());
         self.counted_until = now;
         self.outcome.node_nanos += nanos * u128::from(self.subjects_up);
+        // Followers watch their leader without a detector.
+        if self.leaders.is_none() {
+            self.outcome.unwatched_node_nanos += nanos * u128::from(self.unwatched_up);
+        }
         self.outcome.pair_nanos += nanos * u128::from(self.pairs_up);
         if let Some(unmonitored_nanos) = &mut self.outcome.unmonitored_nanos {
             *unmonitored_nanos += nanos * u128::from(self.unwatched);

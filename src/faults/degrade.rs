@@ -21,7 +21,7 @@ crate::table! {
         /// The factor by which the latency grows.
         latency_factor: f64 = default(1.0).above(0).at_most(1e6).such_as("10"),
         #[serde(flatten)]
-        timing: FaultTiming,
+        pub(super) timing: FaultTiming,
     }
     one_of [nodes] or [links];
     one_of [loss] or [latency_factor] or [loss latency_factor];

@@ -43,6 +43,18 @@ impl FaultConfig {
         matches!(self, FaultConfig::Crash(_))
     }
 
+    /// When the fault disturbs living nodes or their messages; `None` for a crash.
+    pub fn disturbance_timing(&self) -> Option<&FaultTiming> {
+        match self {
+            FaultConfig::Pause(pause) => Some(pause.schedule().timing()),
+            FaultConfig::Slow(slow) => Some(slow.schedule.timing()),
+            FaultConfig::ClockDrift(drift) => Some(drift.schedule.timing()),
+            FaultConfig::Partition(partition) => Some(&partition.timing),
+            FaultConfig::Degrade(degrade) => Some(&degrade.timing),
+            _ => None,
+        }
+    }
+
     /// What predictions need to know about crashes; the default for other faults.
     pub fn crash_profile(&self) -> CrashProfile {
         match self {

@@ -28,7 +28,7 @@ crate::table! {
         /// Which direction is blocked, as seen from the isolated nodes or from the first of two groups.
         direction: BlockedDirection = default(BlockedDirection::Both),
         #[serde(flatten)]
-        timing: FaultTiming,
+        pub(super) timing: FaultTiming,
     }
     one_of [groups] or [isolate];
     check Partition::check;

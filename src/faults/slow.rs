@@ -13,7 +13,7 @@ crate::table! {
     /// The node takes longer to process each message.
     pub struct Slow(context: FaultReadContext<'_>) {
         #[serde(flatten)]
-        schedule: FaultSchedule,
+        pub(super) schedule: FaultSchedule,
         /// The additional time per message.
         added_delay: FaultDuration = required("20ms").above(0),
     }

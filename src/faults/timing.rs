@@ -225,6 +225,15 @@ impl FaultTiming {
         self.r#for.as_ref().map(FaultDuration::distribution)
     }
 
+    /// Whether it occurs once, and does not last for the whole measured time.
+    pub fn is_one_off(&self, measured: Range<Span>) -> bool {
+        let StartTimes::Scheduled { first: [earliest, latest], every: None } = self.start_times() else {
+            return false;
+        };
+        latest > measured.start
+            || self.min_duration().is_some_and(|duration| earliest + duration < measured.end)
+    }
+
     /// Whether it starts at random times only.
     pub(super) fn is_random(&self) -> bool {
         self.mtbf.is_some()

@@ -1,6 +1,6 @@
 //! How much the metrics of two scenarios differ.
 
-use super::{Formula, METRICS, Metric, RunRecord, Statistic};
+use super::{DETECTION, Formula, METRICS, Metric, RunRecord, Statistic};
 use crate::statistics::{self, ComparisonEstimate, Estimate, Interval, IntervalSource, SampleComparison};
 
 /// What each run adds to each metric: all that a comparison needs.
@@ -68,6 +68,8 @@ impl IntervalMethod {
 pub enum NoIntervalReason {
     /// One of the scenarios has no value.
     MissingValue,
+    /// A duration is infinite, because crashes were not detected.
+    UndetectedCrashes,
     /// The metric is a total, and the numbers of runs differ.
     DifferentRunCounts,
     /// A single run has no variance.
@@ -85,6 +87,7 @@ impl NoIntervalReason {
     pub const fn describe(self) -> &'static str {
         match self {
             NoIntervalReason::MissingValue => "missing in one of the two",
+            NoIntervalReason::UndetectedCrashes => "some crashes were never detected",
             NoIntervalReason::DifferentRunCounts => "a total over different numbers of runs",
             NoIntervalReason::OneRun => "one run has no variance",
             NoIntervalReason::NoEvents => "no events in either",
@@ -97,8 +100,12 @@ impl NoIntervalReason {
 impl RunContributions {
     /// What these runs add.
     pub fn of(records: &[RunRecord]) -> RunContributions {
-        let of =
-            |metric: &Metric| records.iter().map_while(|run| contribution(metric.formula, run)).collect();
+        let undetected =
+            |times: &Vec<f64>| (times.iter().filter(|time| time.is_infinite()).count() as f64, 1.0);
+        let of = |metric: &Metric| match metric.formula {
+            Formula::Undetected => DETECTION.samples(records).iter().map(undetected).collect(),
+            formula => records.iter().map_while(|run| contribution(formula, run)).collect(),
+        };
         RunContributions { runs: records.len(), by_metric: METRICS.iter().map(of).collect() }
     }
 
@@ -130,7 +137,7 @@ fn contribution(formula: Formula, run: &RunRecord) -> Option<(f64, f64)> {
             let times = stretch.seconds(run);
             Some((times.iter().sum(), times.len() as f64))
         }
-        Formula::Maximum(_) | Formula::CrashDuration(_, Statistic::Quantile(_)) => None,
+        Formula::Maximum(_) | Formula::CrashDuration(_, Statistic::Quantile(_)) | Formula::Undetected => None,
     }
 }
 
@@ -178,6 +185,11 @@ impl MetricPair<'_> {
         if value.is_none() || reference.is_none() {
             return unknown(NoIntervalReason::MissingValue);
         }
+        if matches!(self.metric.formula, Formula::CrashDuration(..))
+            && [value, reference].contains(&Some(f64::INFINITY))
+        {
+            return unknown(NoIntervalReason::UndetectedCrashes);
+        }
         if self.is_total() && self.runs[0] != self.runs[1] {
             return unknown(NoIntervalReason::DifferentRunCounts);
         }
@@ -205,13 +217,16 @@ impl MetricPair<'_> {
 
     /// Whether the metric grows with the number of runs.
     fn is_total(&self) -> bool {
-        matches!(self.metric.formula, Formula::Total(_) | Formula::RareCount(_) | Formula::Sum(_))
+        matches!(
+            self.metric.formula,
+            Formula::Total(_) | Formula::Undetected | Formula::RareCount(_) | Formula::Sum(_)
+        )
     }
 
     /// Whether neither scenario has events, so that nothing is known about their size.
     fn has_no_events(&self) -> bool {
         match self.metric.formula {
-            Formula::Total(_) | Formula::Sum(_) | Formula::Share(_) => {
+            Formula::Total(_) | Formula::Undetected | Formula::Sum(_) | Formula::Share(_) => {
                 self.estimates.iter().flatten().all(|estimate| estimate.value == 0.0)
             }
             Formula::Accuracy(_) => self.parts.iter().copied().flatten().all(|(right, all)| right == all),

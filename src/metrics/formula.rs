@@ -4,7 +4,7 @@ use crate::engine::outcome::run_outcome::CrashRecord;
 use crate::engine::time::{Span, Time};
 use crate::statistics::{self, Estimate, Interval, PooledSamples};
 
-use super::RunRecord;
+use super::{DETECTION, RunRecord};
 
 /// How a metric is computed.
 #[derive(Clone, Copy)]
@@ -29,8 +29,10 @@ pub enum Formula {
     Sum(fn(&RunRecord) -> f64),
     /// The highest value of all runs. Its upper limit is infinite.
     Maximum(fn(&RunRecord) -> f64),
-    /// A statistic of durations, one per crash.
+    /// A statistic of durations, one per crash. The duration of an undetected crash is infinite.
     CrashDuration(CrashDuration, Statistic),
+    /// The number of crashes with an infinite detection time.
+    Undetected,
 }
 
 /// A duration that belongs to a crash.
@@ -99,10 +101,39 @@ impl CrashDuration {
         CrashDuration::Dissemination,
     ];
 
-    /// The duration in seconds for each crash of a run that has one.
+    /// The duration in seconds for each crash of a run that was detected.
     pub fn seconds(self, run: &RunRecord) -> Vec<f64> {
         let crashes = run.outcome.crashes.iter();
         crashes.filter_map(|crash| Some(self.of(crash)?.seconds())).collect()
+    }
+
+    /// The durations in seconds of each run, with infinity for crashes that were not detected.
+    ///
+    /// A crash is left out only if the run ended too soon to tell: sooner than the longest duration of all runs.
+    pub fn samples(self, runs: &[RunRecord]) -> Vec<Vec<f64>> {
+        let longest =
+            runs.iter().flat_map(|run| &run.outcome.crashes).filter_map(|crash| self.of(crash)).max();
+        let sample = |crash: &CrashRecord, end: Time| {
+            if let Some(duration) = self.of(crash) {
+                return Some(duration.seconds());
+            }
+            let start = self.start(crash)?;
+            let is_cut_off =
+                crash.restarted.is_none() && longest.is_some_and(|longest| end <= start + longest);
+            (!is_cut_off).then_some(f64::INFINITY)
+        };
+        runs.iter()
+            .map(|run| {
+                run.outcome.crashes.iter().filter_map(|crash| sample(crash, run.outcome.end)).collect()
+            })
+            .collect()
+    }
+
+    fn start(self, crash: &CrashRecord) -> Option<Time> {
+        match self {
+            CrashDuration::Detection(_) => Some(crash.at),
+            CrashDuration::Dissemination => crash.first_detected,
+        }
     }
 
     fn of(self, crash: &CrashRecord) -> Option<Span> {
@@ -129,8 +160,7 @@ pub struct CrashDurations {
 impl CrashDurations {
     /// The durations in these runs.
     pub fn of(records: &[RunRecord]) -> CrashDurations {
-        let pooled =
-            |duration: CrashDuration| PooledSamples::new(records.iter().map(|run| duration.seconds(run)));
+        let pooled = |duration: CrashDuration| PooledSamples::new(duration.samples(records));
         CrashDurations { pooled: CrashDuration::ALL.map(pooled) }
     }
 }
@@ -138,7 +168,7 @@ impl CrashDurations {
 impl Formula {
     /// Whether the value is an estimate, which has an interval.
     pub fn is_estimate(self) -> bool {
-        !matches!(self, Formula::Total(_))
+        !matches!(self, Formula::Total(_) | Formula::Undetected)
     }
 
     /// Whether the interval is unknown if the value is zero.
@@ -178,6 +208,12 @@ impl Formula {
                 let longest = runs.iter().map(value).reduce(f64::max)?;
                 let interval = Some(Interval { low: longest, high: f64::INFINITY });
                 Some(without_interval_at_zero(Estimate { value: longest, interval }))
+            }
+            Formula::Undetected => exact(samples.pooled[DETECTION.index()].count_infinite() as f64),
+            Formula::CrashDuration(duration, Statistic::Mean)
+                if samples.pooled[duration.index()].count_infinite() > 0 =>
+            {
+                exact(f64::INFINITY)
             }
             Formula::CrashDuration(duration, Statistic::Mean) => {
                 let sums: Vec<(f64, f64)> = runs

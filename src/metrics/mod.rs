@@ -56,6 +56,11 @@ const fn queue_metric(name: &'static str, formula: Formula) -> Metric {
     metric(name, formula).only_if(|run| run.traffic.wait_times.is_some())
 }
 
+/// A metric for events that recur, so that a longer run has more of them.
+const fn rate_metric(name: &'static str, formula: Formula) -> Metric {
+    metric(name, formula).only_if(|run| !run.possible.one_off_fault)
+}
+
 /// A metric for topologies with a leader.
 const fn leader_metric(name: &'static str, formula: Formula) -> Metric {
     metric(name, formula).only_if(|run| run.outcome.leadership.is_some())
@@ -84,6 +89,7 @@ const fn false_suspicions_metric<const CAUSE: usize>(name: &'static str) -> Metr
     metric(name, formula).only_if(|run| run.has_cause(Cause::ALL[CAUSE]))
 }
 
+const DETECTION: CrashDuration = CrashDuration::Detection(DetectedBy::Authority);
 const NANOS_PER_S: f64 = 1e9;
 const SECONDS_PER_DAY: f64 = 86_400.0;
 
@@ -91,6 +97,7 @@ const SECONDS_PER_DAY: f64 = 86_400.0;
 pub const METRICS: &[Metric] = &[
     metric("crashes", Formula::Total(|run| run.outcome.crashes.len() as u64)),
     metric("detected", Formula::Total(|run| run.detected())),
+    metric("undetected", Formula::Undetected),
     metric("missed", Formula::Total(|run| run.missed())),
     metric("pending", Formula::Total(|run| run.pending())),
     metric("already_dead", Formula::Total(|run| run.already_declared())),
@@ -100,6 +107,12 @@ pub const METRICS: &[Metric] = &[
     detection_metric("detection_s_p99", DetectedBy::Authority, Statistic::Quantile(0.99)),
     detection_metric("detection_s_p999", DetectedBy::Authority, Statistic::Quantile(0.999)),
     detection_metric("detection_s_max", DetectedBy::Authority, Statistic::Quantile(1.0)),
+    metric(
+        "detected_s_mean",
+        Formula::Ratio(|run| (DETECTION.seconds(run).iter().sum(), run.detected() as f64)),
+    ),
+    metric("detected_s_max", Formula::Maximum(|run| DETECTION.seconds(run).into_iter().fold(0.0, f64::max)))
+        .only_if(|run| run.detected() > 0),
     detection_metric("detection_first_s_mean", DetectedBy::First, Statistic::Mean),
     detection_metric("detection_first_s_p50", DetectedBy::First, Statistic::Quantile(0.5)),
     detection_metric("detection_first_s_p90", DetectedBy::First, Statistic::Quantile(0.9)),
@@ -120,12 +133,14 @@ pub const METRICS: &[Metric] = &[
     dissemination_metric("dissemination_s_p99", Statistic::Quantile(0.99)),
     dissemination_metric("dissemination_s_max", Statistic::Quantile(1.0)),
     metric("false_positives", Formula::RareCount(|run| run.outcome.false_positives)),
-    metric(
+    rate_metric(
         "false_positives_per_node_day",
-        Formula::Rate(|run| (run.outcome.false_positives, run.node_s() / SECONDS_PER_DAY)),
+        Formula::Rate(|run| (run.outcome.false_positives, run.watched_node_s() / SECONDS_PER_DAY)),
     ),
+    metric("false_positives_per_run", Formula::Rate(|run| (run.outcome.false_positives, 1.0))),
+    metric("stuck_down", Formula::Total(|run| run.outcome.stuck_down)),
     metric("wrong_opinions", Formula::RareCount(|run| run.outcome.wrong_opinions_total())),
-    metric(
+    rate_metric(
         "wrong_opinions_per_pair_day",
         Formula::Rate(|run| (run.outcome.wrong_opinions_total(), run.pair_s() / SECONDS_PER_DAY)),
     ),
@@ -144,11 +159,11 @@ pub const METRICS: &[Metric] = &[
         "wrong_opinion_s_mean",
         Formula::Ratio(|run| (run.wrong_s(), run.outcome.wrong_opinion_ends as f64)),
     ),
-    metric(
+    rate_metric(
         "wrong_opinion_recurrence_s_mean",
         Formula::Recurrence(|run| (run.outcome.wrong_opinions_total(), run.pair_s())),
     ),
-    metric(
+    rate_metric(
         "good_period_s_mean",
         Formula::Recurrence(|run| (run.outcome.wrong_opinions_total(), run.right_s())),
     ),

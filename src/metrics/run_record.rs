@@ -39,6 +39,8 @@ pub struct PossibleEvents {
     pub partitions: bool,
     /// Nodes can be paused.
     pub pauses: bool,
+    /// A fault disturbs living nodes once per run. Rates per day would only reflect the duration of the run.
+    pub one_off_fault: bool,
 }
 
 impl RunRecord {
@@ -138,6 +140,11 @@ impl RunRecord {
     /// Seconds in which members were up, summed over members.
     pub fn node_s(&self) -> f64 {
         self.outcome.node_nanos as f64 / 1e9
+    }
+
+    /// The part of [`RunRecord::node_s`] in which an observer watched the member.
+    pub fn watched_node_s(&self) -> f64 {
+        self.outcome.node_nanos.saturating_sub(self.outcome.unwatched_node_nanos) as f64 / 1e9
     }
 
     /// Seconds in which observer and subject were up, summed over pairs.

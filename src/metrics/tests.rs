@@ -77,8 +77,13 @@ fn metrics_without_a_meaning_in_a_scenario_are_empty() {
 #[test]
 fn without_events_a_possible_count_is_zero_with_an_upper_limit() {
     let mut run = quiet_run();
-    run.possible =
-        PossibleEvents { relayed_opinions: true, dissemination: true, partitions: true, pauses: true };
+    run.possible = PossibleEvents {
+        relayed_opinions: true,
+        dissemination: true,
+        partitions: true,
+        pauses: true,
+        one_off_fault: false,
+    };
     (run.outcome.unmonitored_nanos, run.outcome.split_brain_nanos) = (Some(0), Some(0));
     run.traffic.wait_times = Some(WaitTimes { handled: 7, ..WaitTimes::default() });
     let runs = [run.clone(), run];
@@ -124,8 +129,13 @@ fn events_that_occurred_are_reported_even_if_they_seemed_impossible() {
 #[test]
 fn counts_by_cause_add_up_to_the_total() {
     let mut run = quiet_run();
-    run.possible =
-        PossibleEvents { relayed_opinions: true, dissemination: true, partitions: true, pauses: true };
+    run.possible = PossibleEvents {
+        relayed_opinions: true,
+        dissemination: true,
+        partitions: true,
+        pauses: true,
+        one_off_fault: false,
+    };
     run.traffic.wait_times = Some(WaitTimes::default());
     run.outcome.wrong_opinions_by_cause = [1, 2, 4, 8, 16, 32, 64, 128];
     run.outcome.false_suspicions_by_cause = [128, 64, 32, 16, 8, 4, 2, 1];

@@ -3,7 +3,7 @@
 use super::numbers::{format_number, format_seconds};
 use super::summary::Summary;
 use crate::metrics;
-use crate::metrics::{Formula, Metric, Statistic};
+use crate::metrics::{CrashDuration, DetectedBy, Formula, Metric, Statistic};
 use crate::scenario::Expectation;
 use crate::statistics::{Estimate, Interval, observations_to_bound};
 
@@ -20,15 +20,21 @@ pub struct ExpectationResult {
 pub fn check_expectation(expectation: &Expectation, summary: &Summary) -> ExpectationResult {
     let estimate = metrics::find_estimate(&summary.estimates, expectation.measure);
     let (Some(estimate), Some(metric)) = (estimate, metrics::find_metric(expectation.measure)) else {
-        let reason = "there is nothing to measure, because it never happened or cannot happen here";
+        let is_rate = metrics::find_metric(expectation.measure)
+            .is_some_and(|metric| matches!(metric.formula, Formula::Rate(_) | Formula::Recurrence(_)));
+        let reason = if is_rate && summary.estimate("query_accuracy").is_some() {
+            "a fault that happens once per run has no rate: repeat it with mtbf or every, or set an expectation for \
+             false_positives_per_run"
+        } else {
+            "there is nothing to measure, because it never happened or cannot happen here"
+        };
         return ExpectationResult {
             met: false,
             text: format!("not met: {}; {reason}", expectation_text(expectation, format_number)),
         };
     };
     let format = if metric.is_duration() { format_seconds } else { format_number };
-    let check =
-        ExpectationCheck { expectation, estimate, metric, format, one_run: summary.replications == 1 };
+    let check = ExpectationCheck { expectation, estimate, metric, format, summary };
     let (met, reason) = check.evaluate();
     let word = if met { "met" } else { "not met" };
     ExpectationResult { met, text: format!("{word}: {}; {reason}", expectation_text(expectation, format)) }
@@ -41,7 +47,7 @@ struct ExpectationCheck<'a> {
     metric: &'a Metric,
     /// Formats values of the measure.
     format: fn(f64) -> String,
-    one_run: bool,
+    summary: &'a Summary,
 }
 
 impl ExpectationCheck<'_> {
@@ -50,12 +56,15 @@ impl ExpectationCheck<'_> {
         let ExpectationCheck {
             expectation: Expectation { below, above, .. }, estimate, metric, format, ..
         } = *self;
+        if let Some(reason) = self.stuck_nodes().or_else(|| self.undetected_crashes()) {
+            return (false, reason);
+        }
         let value = format(estimate.value);
         let meets = |Interval { low, high }| {
             below.is_none_or(|bound| high < bound.as_number())
                 && above.is_none_or(|bound| low > bound.as_number())
         };
-        if !metric.formula.is_estimate() {
+        if !metric.formula.is_estimate() || estimate.value.is_infinite() && estimate.interval.is_none() {
             let exact = Interval { low: estimate.value, high: estimate.value };
             return (meets(exact), format!("the value is {value}"));
         }
@@ -78,10 +87,45 @@ impl ExpectationCheck<'_> {
         (meets(interval), format!("{value}, judged by {ends} of its 95 % interval"))
     }
 
+    fn count(&self, name: &str) -> f64 {
+        self.summary.estimate(name).map_or(0.0, |estimate| estimate.value)
+    }
+
+    /// A node that stays marked down has few false positives, but this must not meet a goal about them.
+    fn stuck_nodes(&self) -> Option<String> {
+        let limits_errors = match self.metric.formula {
+            Formula::Rate(_) => self.expectation.below.is_some(),
+            Formula::Recurrence(_) => self.expectation.above.is_some(),
+            _ => {
+                matches!(self.metric.name, "false_positives" | "wrong_opinions")
+                    && self.expectation.below.is_some()
+            }
+        };
+        let stuck = self.count("stuck_down");
+        (limits_errors && stuck > 0.0).then(|| {
+            format!("living nodes were marked down most of the time ({} in all runs)", format_number(stuck))
+        })
+    }
+
+    /// Explains a detection time that misses its upper limit because it is infinite.
+    fn undetected_crashes(&self) -> Option<String> {
+        let Formula::CrashDuration(duration, _) = self.metric.formula else { return None };
+        let is_missed = self.expectation.below.is_some() && self.estimate.value.is_infinite();
+        is_missed.then(|| match duration {
+            CrashDuration::Detection(DetectedBy::Authority) => self.undetected_text(),
+            _ => "these observers never detected some of the crashes".to_owned(),
+        })
+    }
+
+    fn undetected_text(&self) -> String {
+        let [undetected, crashes] = ["undetected", "crashes"].map(|name| format_number(self.count(name)));
+        format!("the cluster never detected {undetected} of {crashes} crashes")
+    }
+
     /// Explains why there is no interval, and what to do about it.
     fn why_no_interval(&self) -> String {
         match self.metric.formula {
-            _ if self.one_run => "one run gives no interval: use more replications".to_owned(),
+            _ if self.summary.replications == 1 => "one run gives no interval: use more replications".to_owned(),
             Formula::Accuracy(_) if self.estimate.value == 1.0 => {
                 "no wrong opinion was seen, so their duration is unknown: simulate longer, or set an expectation for \
                  wrong_opinions_per_pair_day"
@@ -103,8 +147,18 @@ impl ExpectationCheck<'_> {
                 "it never happened, so there is no upper limit: simulate longer".to_owned()
             }
             Formula::CrashDuration(_, Statistic::Quantile(level)) if level < 1.0 => {
-                let needed = format_number(observations_to_bound(level) as f64);
-                format!("an upper limit needs at least {needed} detected crashes: use more replications")
+                let needed = observations_to_bound(level) as f64;
+                let reason = if self.count("detected") < needed {
+                    format!("an upper limit needs at least {} detected crashes", format_number(needed))
+                } else if self.count("undetected") > 0.0 {
+                    format!("it has no upper limit, because {}", self.undetected_text())
+                } else {
+                    format!(
+                        "an upper limit needs {} independent crashes, and crashes of the same run count less",
+                        format_number(needed)
+                    )
+                };
+                format!("{reason}: use more replications")
             }
             Formula::CrashDuration(..) => {
                 "the longest observed time is no upper limit: set an expectation for a quantile, such as \

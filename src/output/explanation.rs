@@ -53,21 +53,18 @@ const RELATIVE_ROUNDING_ERROR: f64 = 1e-9;
 impl<'a> Explanation<'a> {
     /// The claims of theory, without simulation.
     pub fn of(scenario: &'a Scenario) -> Explanation<'a> {
-        let claims = theory_claims(scenario, 1.0, scenario.replications);
+        let claims = theory_claims(scenario, &[]);
         let claims = claims.into_iter().map(|claim| (claim, None)).collect();
         Explanation { scenario, claims, simulated: false }
     }
 
     /// The claims of theory, compared with the results of the runs.
     pub fn with_runs(scenario: &'a Scenario, summary: &Summary, records: &[RunRecord]) -> Explanation<'a> {
-        let members = f64::from(scenario.watched_nodes());
-        let node_s: f64 = records.iter().map(RunRecord::node_s).sum();
-        let all_s: f64 = records.iter().map(|run| run.counted_s * members).sum();
         let compare = |claim: TheoryClaim| {
             let simulated = SimulatedValue::of(&claim, summary, records);
             (claim, Some(simulated))
         };
-        let claims = theory_claims(scenario, node_s / all_s, records.len() as u32);
+        let claims = theory_claims(scenario, records);
         let claims = claims.into_iter().map(compare).collect();
         Explanation { scenario, claims, simulated: true }
     }
@@ -197,9 +194,8 @@ impl SimulatedValue {
         if let Some(why) = &claim.not_comparable {
             return simulated(cannot(why));
         }
-        let missed: u64 = records.iter().map(RunRecord::missed).sum();
-        if missed > 0 && name.starts_with("detection") {
-            return simulated(cannot("the mean excludes crashes that ended before they were detected"));
+        if value.is_infinite() && name.starts_with("detection") {
+            return simulated(cannot("some crashes were never detected"));
         }
         let Some(wide) =
             metrics::find_metric(name).and_then(|metric| wide_interval(metric, interval, records))

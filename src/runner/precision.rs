@@ -14,7 +14,7 @@ use crate::metrics::{Metric, RunRecord, summarise};
 pub struct PrecisionGoal {
     /// The maximum half-width of the 95 % interval, in percent of the estimate.
     percent: f64,
-    /// The metric that must be precise. By default the mean detection time or, without crashes, the rate of wrong
+    /// The metric that must be precise. By default the mean detection time or, without crashes, the number of wrong
     /// opinions.
     metric: Option<&'static Metric>,
     /// The maximum number of runs of a cell.
@@ -55,14 +55,14 @@ impl PrecisionGoal {
         (done < self.max_runs).then(|| done.saturating_mul(2).min(self.max_runs))
     }
 
-    /// Whether these runs are precise enough. An estimate of zero always is: no number of runs makes its interval small
-    /// relative to zero.
+    /// Whether these runs are precise enough. An estimate of zero or infinity always is: no number of runs makes its
+    /// interval relatively small.
     pub fn is_met(&self, records: &[RunRecord]) -> bool {
         let crashes = records.iter().any(|record| !record.outcome.crashes.is_empty());
-        let default = if crashes { "detection_s_mean" } else { "wrong_opinions_per_pair_day" };
+        let default = if crashes { "detected_s_mean" } else { "wrong_opinions" };
         let name = self.metric.map_or(default, |metric| metric.name);
         let Some(estimate) = metrics::find_estimate(&summarise(records), name) else { return true };
-        if estimate.value == 0.0 {
+        if estimate.value == 0.0 || estimate.value.is_infinite() {
             return true;
         }
         estimate.interval.is_some_and(|interval| {

@@ -129,6 +129,7 @@ fn to_record(scenario: &Scenario, replication: u32, result: RunResult) -> RunRec
         dissemination: !scenario.topology_model().has_single_observer,
         partitions: has_fault("partition"),
         pauses: has_fault("pause"),
+        one_off_fault: scenario.has_one_off_fault(),
     };
     RunRecord::new(replication, result, counted_time, scenario.cluster().nodes(), possible)
 }

@@ -32,6 +32,14 @@ impl Scenario {
         keeps_heartbeats && self.topology_properties().application_message.is_none()
     }
 
+    /// Whether a fault disturbs living nodes once per run, however long the run is. False positives then have no rate.
+    pub fn has_one_off_fault(&self) -> bool {
+        let effective = self.faults.iter().filter(|fault| !self.has_no_effect(fault));
+        effective
+            .filter_map(FaultConfig::disturbance_timing)
+            .any(|timing| timing.is_one_off(self.warmup..self.duration))
+    }
+
     /// How long a crashed node is silent before the detector suspects it, if that is known in advance.
     pub fn detector_silence(&self) -> Option<SilenceBeforeSuspicion> {
         let SilenceBeforeSuspicion { since, min, max } =

@@ -47,7 +47,7 @@ impl Scenario {
         warnings.extend(self.pause_guard_warning());
         warnings.extend(self.faults.iter().filter_map(|fault| self.fault_warning(fault)));
         if self.faults.is_empty() {
-            warnings.push("this scenario has no faults, so there is nothing to detect".to_owned());
+            warnings.push("this scenario has no faults, so there is no crash to detect".to_owned());
         }
         warnings
     }

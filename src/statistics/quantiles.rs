@@ -41,6 +41,12 @@ impl PooledSamples {
         self.pooled.is_empty()
     }
 
+    /// The number of infinite observations.
+    #[must_use]
+    pub fn count_infinite(&self) -> usize {
+        self.len() - self.pooled.partition_point(|observation| observation.is_finite())
+    }
+
     /// The quantile at `level` (0.5 is the median, 1.0 the maximum) and its 95 % interval; `None` without
     /// observations.
     ///

@@ -42,8 +42,10 @@ pub(super) fn detection_claims(
         if min_latency < max_latency {
             mean.unknown("each follower receives the last heartbeat at another time")
         } else if also_probe {
-            // The response to a probe may be newer than the last heartbeat.
-            mean.with_sum(mean_sum, PredictedValue::AtLeast)
+            let first = mean_first_expiry(max_timeout - min_timeout, interval, followers);
+            let sum =
+                Sum::of("minimum timeout", min_timeout).plus("latency", latency).minus("interval", interval);
+            mean.with_sum(sum.plus("wait for the first follower", first), PredictedValue::Exactly)
         } else {
             mean.with_sum(mean_sum, PredictedValue::Exactly)
         },
@@ -52,4 +54,17 @@ pub(super) fn detection_claims(
             PredictedValue::AtMost,
         ),
     ])
+}
+
+/// The mean of the minimum over all followers of a random part of `range` plus a random part of `interval`.
+fn mean_first_expiry(range: f64, interval: f64, followers: u32) -> f64 {
+    const STEPS: u32 = 400;
+    let middles =
+        |length: f64| (0..STEPS).map(move |step| length * (f64::from(step) + 0.5) / f64::from(STEPS));
+    let one_waits = |time: f64| {
+        middles(range).map(|part| (1.0 - (time - part) / interval).clamp(0.0, 1.0)).sum::<f64>()
+            / f64::from(STEPS)
+    };
+    let all_wait = middles(range + interval).map(|time| libm::pow(one_waits(time), f64::from(followers)));
+    (range + interval) * all_wait.sum::<f64>() / f64::from(STEPS)
 }

@@ -21,15 +21,27 @@ pub use prediction::{Prediction, timeout_range};
 pub use wrong_opinions::wrong_opinions_per_pair_day;
 
 use crate::engine::traits::Latency;
+use crate::metrics::RunRecord;
 use crate::scenario::Scenario;
 
-/// All claims about this number of runs of a scenario. `up_share` is the mean share of members that are up.
-pub fn theory_claims(scenario: &Scenario, up_share: f64, runs: u32) -> Vec<TheoryClaim> {
-    let mut claims = vec![messages::messages_per_second(scenario, up_share)];
+/// All claims about a scenario. The runs, if there are any, only tell how long nodes were up.
+pub fn theory_claims(scenario: &Scenario, records: &[RunRecord]) -> Vec<TheoryClaim> {
+    let mut claims = vec![messages::messages_per_second(scenario, up_share(scenario, records))];
     claims.extend(detection::detection_claims(scenario));
-    claims.extend(wrong_opinions::false_positive_claims(scenario, up_share, runs));
+    claims.extend(wrong_opinions::false_positive_claims(scenario, records));
     claims.extend(capacity::capacity_claims(scenario));
     claims
+}
+
+/// The mean share of members that are up, provided that no watched monitor crashes.
+fn up_share(scenario: &Scenario, records: &[RunRecord]) -> f64 {
+    if records.is_empty() {
+        return 1.0;
+    }
+    let counted_s: f64 = records.iter().map(|run| run.counted_s).sum();
+    let up = records.iter().map(RunRecord::node_s).sum::<f64>() / counted_s;
+    let down = f64::from(scenario.watched_nodes()) - up;
+    (1.0 - down / f64::from(scenario.cluster().members)).max(0.0)
 }
 
 /// The minimum, mean and maximum latency in seconds. If the distribution has no maximum, only one in a billion messages

@@ -4,8 +4,11 @@ use super::heartbeat_gap::HeartbeatGap;
 use super::sum::Sum;
 use super::timeout::Timeout;
 use super::{latency_range, may_restart_within};
-use crate::engine::monitoring::CheckSchedule;
+use crate::detectors::DetectorKind;
+use crate::engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
 use crate::engine::network::Transport;
+use crate::engine::time::Span;
+use crate::engine::traits::Latency;
 use crate::faults::FaultConfig;
 use crate::scenario::Scenario;
 use crate::topologies::Phase;
@@ -162,6 +165,29 @@ impl Observer<'_> {
             .plus("confirmation", self.confirmation)
     }
 
+    /// The share of heartbeats that are as good as lost, because their timeout has expired when they arrive.
+    fn expired_share(&self) -> f64 {
+        let can_expire = self.scenario.detector.timestamp == HeartbeatTimestamp::Sent
+            && self.latency[2] > self.timeout.min;
+        if can_expire { self.scenario.network.default.latency.tail(self.timeout.min) } else { 0.0 }
+    }
+
+    /// The mean time from a deadline to the next check, if both happen at fixed times. The possible waits are then
+    /// as far apart as the greatest common divisor of the two periods.
+    pub(super) fn wait_after_tick(&self) -> Option<f64> {
+        let detector = &self.scenario.detector;
+        let DetectorKind::Misses(misses) = &detector.kind else { return None };
+        let deadline = detector.at_deadline.longest_tolerated(misses.tick_deadline()?.since_start()).nanos();
+        let (period, phase) = match detector.check {
+            CheckSchedule::Scan { interval, phase } => (interval.nanos(), phase?.nanos()),
+            CheckSchedule::Grid(width) => (width.nanos(), 0),
+            CheckSchedule::Timer => return None,
+        };
+        let step = greatest_common_divisor(period, self.scenario.heartbeat_timing().interval.nanos());
+        let shortest = step - (deadline % step + step - phase % step) % step;
+        Some(Span::from_nanos(shortest + (period - step) / 2).seconds())
+    }
+
     /// The mean detection time, or why it is not known. It is a lower limit if nodes may already be marked down when they
     /// crash, because their detection time is zero and not negative.
     pub(super) fn mean(&self) -> Result<Sum, String> {
@@ -172,11 +198,23 @@ impl Observer<'_> {
         if !is_memoryless && !self.trusts_living_nodes() {
             return Err("heartbeats that were lost long before the crash may still count".to_owned());
         }
+        let loss = self.loss + (1.0 - self.loss) * self.expired_share();
+        if loss >= 1.0 {
+            return Err("every heartbeat arrives after its timeout".to_owned());
+        }
+        let (check, wait) = match self.wait_after_tick() {
+            Some(wait) => ("time from a tick to the next check", wait),
+            None => ("check interval / 2", self.check_interval / 2.0),
+        };
         Ok(Sum::of(&self.timeout.formula, f64::midpoint(self.timeout.min, self.timeout.max))
             .plus("latency", self.latency_term()[1])
             .minus(age, self.gap.mean_age)
-            .minus("interval × loss / (1 − loss)", self.gap.mean * self.loss / (1.0 - self.loss))
-            .plus("check interval / 2", self.check_interval / 2.0)
+            .minus("interval × loss / (1 − loss)", self.gap.mean * loss / (1.0 - loss))
+            .plus(check, wait)
             .plus("confirmation", self.confirmation))
     }
+}
+
+fn greatest_common_divisor(a: u64, b: u64) -> u64 {
+    if b == 0 { a } else { greatest_common_divisor(b, a % b) }
 }

@@ -57,6 +57,11 @@ fn obstacle(scenario: &Scenario, latest: f64) -> Option<String> {
         |fault: &&FaultConfig| !fault.is_crash() || fault.crash_profile().refuses_connections;
     if network.can_lose_messages() {
         Some("with packet loss, a node may be suspected before it crashes".to_owned())
+    } else if 2.0 * latency_range(scenario)[2] > scenario.heartbeat_timing().interval.seconds() {
+        Some(
+            "a response may take longer than an interval, so a node may be suspected before it crashes"
+                .to_owned(),
+        )
     } else if !network.links.is_empty() || network.default.transport() != Transport::Udp {
         Some("links differ, or messages wait for each other".to_owned())
     } else if !scenario.topology_model().heartbeat_schedule.is_fixed_rate_in_random_phase() {

@@ -41,6 +41,19 @@ fn detection_times_with_heartbeats() {
             "10ms",
             [30.01, 37.51, 45.01],
         ),
+        // Deadlines and checks coincide, so the next check is a whole period later.
+        (
+            "interval = '2s'",
+            "kind = 'misses', count_by = 'ticks', check = { every = '2s', phase = 'aligned' }",
+            "1ms",
+            [4.001, 8.001, 10.001],
+        ),
+        (
+            "interval = '2s'",
+            "kind = 'misses', count_by = 'ticks', check = { bucket = '2s' }",
+            "1ms",
+            [4.001, 8.001, 10.001],
+        ),
         // A timeout of exactly eight scans expires at the ninth.
         (
             "interval = '10s'",

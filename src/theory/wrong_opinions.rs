@@ -11,6 +11,7 @@ use crate::engine::monitoring::HeartbeatTimestamp;
 use crate::engine::network::BurstLoss;
 use crate::engine::time::Span;
 use crate::engine::traits::Latency;
+use crate::metrics::RunRecord;
 use crate::numbers::{format_number, format_seconds};
 use crate::scenario::Scenario;
 use crate::topologies::DetectionModel;
@@ -33,9 +34,8 @@ pub fn wrong_opinions_per_pair_day(scenario: &Scenario) -> Option<f64> {
     WrongOpinions::of(scenario).ok().map(|known| SECONDS_PER_DAY / known.recurrence_s)
 }
 
-/// Claims about wrong opinions and false positives in this number of runs. `up_share` is the mean share of members that are
-/// up.
-pub(super) fn false_positive_claims(scenario: &Scenario, up_share: f64, runs: u32) -> Vec<TheoryClaim> {
+/// Claims about wrong opinions and false positives in these runs, or in the planned ones if there are none.
+pub(super) fn false_positive_claims(scenario: &Scenario, records: &[RunRecord]) -> Vec<TheoryClaim> {
     let claim = |what: &str, unit, metric| {
         TheoryClaim::of(ClaimTopic::FalsePositives, what, unit).measured_by(Measure::Metric(metric))
     };
@@ -49,12 +49,16 @@ pub(super) fn false_positive_claims(scenario: &Scenario, up_share: f64, runs: u3
     }
     let cluster = scenario.cluster();
     let observers = scenario.topology_model().cost.watches;
-    // If members watch each other, both must be up.
-    let both_up = if cluster.nodes() == cluster.members { up_share * up_share } else { up_share };
-    let pairs = f64::from(cluster.members) * observers * both_up;
     let counted_s = (scenario.duration - scenario.warmup).seconds();
-    let expected = pairs * counted_s * f64::from(runs) / recurrence_s;
+    // Only pairs whose nodes are both up count.
+    let (runs, pairs) = match records.len() as f64 {
+        0.0 => (f64::from(scenario.replications), f64::from(cluster.members) * observers),
+        runs => (runs, records.iter().map(RunRecord::pair_s).sum::<f64>() / (runs * counted_s)),
+    };
+    let expected = pairs * counted_s * runs / recurrence_s;
     let per_node_day = claim("per node and day", ValueUnit::Number, "false_positives_per_node_day");
+    // Wrong opinions of several observers at once are one false positive, or none without a quorum.
+    let exact_or_limit = if observers > 1.0 { PredictedValue::AtMost } else { PredictedValue::Exactly };
     vec![
         claim("time between wrong opinions", ValueUnit::Seconds, "wrong_opinion_recurrence_s_mean")
             .with_value(formula, numbers, PredictedValue::Exactly(recurrence_s)),
@@ -74,15 +78,11 @@ pub(super) fn false_positive_claims(scenario: &Scenario, up_share: f64, runs: u3
                 format!("e ^ −{}", format_number(expected)),
                 PredictedValue::Exactly(libm::exp(-expected)),
             ),
-        TheoryClaim {
-            not_comparable: (observers > 1.0)
-                .then(|| "wrong opinions of several observers at once count as one".to_owned()),
-            ..per_node_day.with_value(
-                "observers × day / time between wrong opinions",
-                format!("{} × 86,400 s / {}", format_number(observers), format_seconds(recurrence_s)),
-                PredictedValue::Exactly(observers * SECONDS_PER_DAY / recurrence_s),
-            )
-        },
+        per_node_day.with_value(
+            "observers × day / time between wrong opinions",
+            format!("{} × 86,400 s / {}", format_number(observers), format_seconds(recurrence_s)),
+            exact_or_limit(observers * SECONDS_PER_DAY / recurrence_s),
+        ),
     ]
 }
 
@@ -175,6 +175,8 @@ fn obstacle(scenario: &Scenario, observer: &Observer<'_>) -> Option<&'static str
         Some("a suspected node is trusted again only after several heartbeats")
     } else if scenario.network.default.bursts.is_some() && (exchanges_votes || is_probed) {
         Some("losses come in bursts that affect other messages, too")
+    } else if observer.wait_after_tick().is_some() {
+        Some("ticks and checks happen at fixed times")
     } else if counts_from_sending && observer.latency[2] > observer.timeout.min {
         Some("a heartbeat may arrive after its timeout")
     } else if observer.timeout.max > MAX_INTERVALS * observer.gap.mean {

@@ -174,7 +174,7 @@ pub enum DetectionModel {
         max: Span,
         /// The number of followers.
         followers: u32,
-        /// Whether followers also probe the leader. Then the newer of heartbeat and response counts.
+        /// Whether followers also probe the leader. Then only its responses count.
         also_probe: bool,
     },
     /// There is no formula, for this reason.

@@ -23,7 +23,7 @@ crate::table! {
     pub struct Peers(context: TopologyReadContext<'_>) {
         #[serde(flatten)]
         heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
-        /// How many nodes watch each node. More survive more crashes, but cost more messages.
+        /// How many nodes watch each node; all others in a smaller cluster. More survive more crashes, but cost more messages.
         observers: ObserversPerMember = optional::<ObserversPerMember>().at_least(1).or("`3`, fewer in a small cluster")
             => observers.unwrap_or(ObserversPerMember::Some(context.up_to_three_others())),
         /// The next nodes on the ring, or nodes at random distances that stay the same.
@@ -115,11 +115,7 @@ impl Peers {
             return table.report("kind", "a single node has no peers", help);
         }
         let (observers, quorum) = (self.observers_per_member(), self.quorum.size);
-        if observers > others {
-            let reason =
-                format!("a member cannot have {observers} observers: there are only {others} other members");
-            table.report("observers", reason, "write observers = \"all\", or a smaller number");
-        } else if quorum > observers {
+        if quorum > observers {
             let reason = format!("{observers} observer(s) per member cannot reach a quorum of {quorum}");
             table.report("quorum", reason, "make quorum at most observers");
         }
@@ -141,7 +137,7 @@ impl Peers {
     /// How many observers each member has. It watches as many others.
     fn observers_per_member(&self) -> u32 {
         match self.observers {
-            ObserversPerMember::Some(count) => count,
+            ObserversPerMember::Some(count) => count.min(self.members - 1),
             ObserversPerMember::All => self.members - 1,
         }
     }
@@ -227,7 +223,7 @@ impl Topology for Peers {
         let members = cluster.range(NodeRole::Member);
         Properties {
             watches: match self.observers {
-                ObserversPerMember::Some(count) => Watches::Some(count),
+                ObserversPerMember::Some(_) => Watches::Some(self.observers_per_member()),
                 ObserversPerMember::All => Watches::group(members.clone(), members),
             },
             authority: self.quorum.authority(),

@@ -89,16 +89,39 @@ fn built_in_scenarios_give_the_stored_results_and_reports_of_80_columns() {
             assert!(line.chars().count() <= 80, "{name}: {} columns\n{line}", line.chars().count());
         }
         let stored = project().join(format!("tests/golden/{name}.csv"));
-        differences.extend(difference(&stored, &one_line_for_each_column(&results)));
+        differences.extend(difference(&stored, &stored_lines(&results)));
     }
     must_all_agree(&differences);
 }
 
-/// The summary of one scenario as lines `column = value`, so that a diff shows which columns changed.
-fn one_line_for_each_column(results: &Path) -> String {
+/// The digest covers all events. The other columns show in a diff what has changed.
+const STORED_COLUMNS: [&str; 10] = [
+    "crashes",
+    "undetected",
+    "detected_s_mean",
+    "detection_s_p99",
+    "detection_all_s_mean",
+    "false_positives",
+    "wrong_opinions",
+    "false_downtime_s",
+    "messages_per_s",
+    "digest",
+];
+
+/// All columns of these scenarios are stored.
+const STORED_IN_FULL: [&str; 3] = ["bad-hour", "leader", "overload"];
+
+/// The summary of one scenario as lines `column = value`.
+fn stored_lines(results: &Path) -> String {
     let summary = CsvTable::read(results, "summary.csv");
     let row = summary.first();
-    summary.columns.iter().map(|column| format!("{column} = {}\n", row.text(column))).collect()
+    let in_full = STORED_IN_FULL.contains(&row.text("scenario"));
+    let columns =
+        summary.columns.iter().filter(|column| in_full || STORED_COLUMNS.contains(&column.as_str()));
+    columns
+        .filter(|column| !row.text(column).is_empty())
+        .map(|column| format!("{column} = {}\n", row.text(column)))
+        .collect()
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 mod bad_input;
 mod causes;
+mod choices;
 mod command_line;
 #[cfg(unix)]
 mod contributing;
@@ -9,6 +10,7 @@ mod csv_table;
 mod determinism;
 mod golden;
 mod known_answers;
+mod measures;
 #[cfg(unix)]
 mod pages;
 mod program;
@@ -20,4 +22,5 @@ mod studies;
 mod survival;
 mod sweeps;
 mod systems;
+mod theory;
 mod trace;

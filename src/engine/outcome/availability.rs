@@ -18,15 +18,13 @@ impl Scorer {
     pub fn declare_dead(&mut self, pair: Pair, now: Time) {
         self.declaring_observers.insert(pair.observer);
         let opinions = self.subjects.entry(pair.subject).or_default();
-        if opinions.declared_by.is_empty() {
-            opinions.declared_since = now;
-        }
+        let is_first = opinions.declared_by.is_empty();
         if opinions.declared_by.insert(pair.observer) && self.is_mutual(pair) {
             self.add_split_brain_time(now);
             self.split_brain.pairs += 1;
         }
-        if !self.down[pair.subject.index()] {
-            self.start_false_downtime(pair.subject, now);
+        if is_first {
+            self.mark_down(pair.subject, now);
         }
     }
 
@@ -43,7 +41,7 @@ impl Scorer {
         let Some(opinions) = self.subjects.get_mut(&pair.subject) else { return };
         let had_declared = opinions.declared_by.remove(&pair.observer);
         if opinions.declared_by.is_empty() {
-            self.end_false_downtime(pair.subject, now);
+            self.mark_up(pair.subject, now);
         }
         if had_declared && self.is_mutual(pair) {
             self.add_split_brain_time(now);
@@ -90,14 +88,49 @@ impl Scorer {
                 marked_up.push(*subject);
             }
         }
-        marked_up.into_iter().for_each(|subject| self.end_false_downtime(subject, now));
+        marked_up.into_iter().for_each(|subject| self.mark_up(subject, now));
     }
 
-    fn start_false_downtime(&mut self, subject: NodeId, now: Time) {
-        self.subjects.entry(subject).or_default().falsely_down_since.get_or_insert(now);
+    /// The cluster marks a node down. If the node is up, this is a false positive.
+    fn mark_down(&mut self, subject: NodeId, now: Time) {
+        let opinions = self.subjects.entry(subject).or_default();
+        opinions.declared_since = now;
+        if let Some(crash) = self.open_crashes.get_mut(&subject) {
+            crash.marked_down(now);
+        } else if !self.down[subject.index()] {
+            opinions.falsely_down_since = Some(now);
+            self.outcome.false_positives += u64::from(self.counts(subject) && now >= self.count_from);
+        }
     }
 
-    pub(super) fn end_false_downtime(&mut self, subject: NodeId, now: Time) {
+    fn mark_up(&mut self, subject: NodeId, now: Time) {
+        if let Some(crash) = self.open_crashes.get_mut(&subject) {
+            crash.marked_up(now);
+        }
+        self.end_false_downtime(subject, now);
+    }
+
+    /// Since when a node whose crashes count has been marked down although it is up.
+    fn falsely_down_since(&self, subject: NodeId) -> Option<Time> {
+        self.subjects.get(&subject).filter(|_| self.counts(subject))?.falsely_down_since
+    }
+
+    /// Counts a living node that has been marked down for the second half of the measured time, or longer.
+    pub(super) fn count_if_stuck_down(&mut self, subject: NodeId, end: Time) {
+        let Some(since) = self.falsely_down_since(subject) else { return };
+        let is_stuck = self.counted_span(since, end).times(2) > self.counted_span(Time::ZERO, end);
+        self.outcome.stuck_down += u64::from(is_stuck);
+    }
+
+    /// The node crashes or the run ends. A false positive from the warm-up counts if it has lasted until now.
+    /// Otherwise a node that is always marked down would have none.
+    pub(super) fn cut_off_false_downtime(&mut self, subject: NodeId, now: Time) {
+        let is_from_warm_up = self.falsely_down_since(subject).is_some_and(|since| since < self.count_from);
+        self.outcome.false_positives += u64::from(is_from_warm_up && now > self.count_from);
+        self.end_false_downtime(subject, now);
+    }
+
+    fn end_false_downtime(&mut self, subject: NodeId, now: Time) {
         let Some(since) =
             self.subjects.get_mut(&subject).and_then(|opinions| opinions.falsely_down_since.take())
         else {

@@ -1,11 +1,61 @@
 //! Crashes and restarts, and when observers detected them.
 
+use std::collections::BTreeMap;
+
+use super::Scorer;
 use super::dissemination::Dissemination;
-use super::{Scorer, SubjectOpinions};
 use crate::engine::cluster::{NodeId, Pair};
 use crate::engine::outcome::run_outcome::{CrashRecord, WrongOpinionEnd};
-use crate::engine::time::Time;
+use crate::engine::time::{Span, Time};
 use crate::engine::traits::Authority;
+
+/// The crash of a node that has not restarted.
+///
+/// A detection does not count if a late heartbeat withdraws it. It does count if it is only forgotten, because
+/// an observer crashes or is replaced.
+pub(super) struct OpenCrash {
+    /// `declared` is set as soon as it is final.
+    record: CrashRecord,
+    /// Detections up to this time are final.
+    final_until: Option<Time>,
+    /// Final detections that their observers have forgotten.
+    forgotten: BTreeMap<NodeId, Detection>,
+    /// Since when the node has been marked up again after the final declaration.
+    marked_up_since: Option<Time>,
+    /// The total length of earlier such periods.
+    marked_up_for: Span,
+}
+
+/// When an observer started to watch a node, and when it detected its crash.
+#[derive(Clone, Copy)]
+struct Detection {
+    watched_since: Time,
+    at: Option<Time>,
+}
+
+impl OpenCrash {
+    fn new(record: CrashRecord) -> OpenCrash {
+        OpenCrash {
+            record,
+            final_until: None,
+            forgotten: BTreeMap::new(),
+            marked_up_since: None,
+            marked_up_for: Span::ZERO,
+        }
+    }
+
+    pub(super) fn marked_up(&mut self, now: Time) {
+        if self.record.declared.is_some() {
+            self.marked_up_since.get_or_insert(now);
+        }
+    }
+
+    pub(super) fn marked_down(&mut self, now: Time) {
+        if let Some(since) = self.marked_up_since.take() {
+            self.marked_up_for = self.marked_up_for + (now - since);
+        }
+    }
+}
 
 impl Scorer {
     /// A node crashes. `pairs` pairs are no longer up, in addition to those in which an observer watches the
@@ -22,6 +72,7 @@ impl Scorer {
         for subject in self.subjects_of(node) {
             let pair = Pair { observer: node, subject };
             self.end_wrong_opinion(pair, now, WrongOpinionEnd::ObserverCrashed);
+            self.keep_detection_by(pair, now);
             // Its correct opinions stay. A wrong one also stays if no other observer is left to correct it.
             let is_last = self.observer_counts.get(subject.index()).is_some_and(|observers| *observers <= 1);
             if !self.down[subject.index()] && !is_last {
@@ -32,6 +83,7 @@ impl Scorer {
             return;
         }
         self.subjects_up -= 1;
+        self.unwatched_up -= u32::from(self.is_unwatched(node));
         let mut already_declared = false;
         if let Some(opinions) = self.subjects.get(&node) {
             already_declared = !opinions.declared_by.is_empty();
@@ -43,7 +95,7 @@ impl Scorer {
                     WrongOpinionEnd::SubjectCrashed,
                 );
             }
-            self.end_false_downtime(node, now);
+            self.cut_off_false_downtime(node, now);
         }
         let crash = CrashRecord {
             node,
@@ -55,7 +107,7 @@ impl Scorer {
             all_detected: None,
             declared: None,
         };
-        self.open_crashes.insert(node, crash);
+        self.open_crashes.insert(node, OpenCrash::new(crash));
     }
 
     /// A node restarts, and with it `pairs` pairs, as in [`Scorer::node_crashed`]. `observers` are those that
@@ -71,14 +123,15 @@ impl Scorer {
             return;
         }
         self.subjects_up += 1;
+        self.unwatched_up += u32::from(self.is_unwatched(node));
         if let Some(mut crash) = self.open_crashes.remove(&node) {
-            crash.restarted = Some(now);
+            crash.record.restarted = Some(now);
             self.close_crash(crash, observers, now);
             if let Some(opinions) = self.subjects.get_mut(&node) {
                 opinions.watched_since.clear();
             }
         }
-        if self.observer_counts.get(node.index()) != Some(&0) {
+        if !self.is_unwatched(node) {
             let observers =
                 self.subjects.get(&node).into_iter().flat_map(|opinions| opinions.by_observer.keys());
             let crashed_observers: Vec<NodeId> =
@@ -99,45 +152,93 @@ impl Scorer {
         self.open_crashes.keys().copied().collect()
     }
 
-    pub(super) fn close_crash(&mut self, mut crash: CrashRecord, observers: &[NodeId], now: Time) {
+    /// An observer is about to lose what it knows. If it has detected a crash of the subject, that is final.
+    pub(super) fn keep_detection_by(&mut self, pair: Pair, now: Time) {
+        let Some(opinions) = self.subjects.get(&pair.subject) else { return };
+        if opinions.declared_by.contains(&pair.observer) || self.considered_dead_since(pair).is_some() {
+            self.keep_detection(pair.subject, now);
+        }
+    }
+
+    /// If the node is down, all detections so far are final.
+    pub(super) fn keep_detection(&mut self, node: NodeId, now: Time) {
+        let declared = self.marked_down_since(node);
+        if let Some(crash) = self.open_crashes.get_mut(&node) {
+            crash.final_until = Some(now);
+            crash.record.declared = crash.record.declared.or(declared);
+        }
+    }
+
+    /// An observer trusts a subject that it has considered dead since `detected`.
+    pub(super) fn withdraw_detection(&mut self, pair: Pair, detected: Time) {
+        let detection = Detection { watched_since: self.watched_since(pair), at: Some(detected) };
+        if let Some(crash) = self.open_crashes.get_mut(&pair.subject)
+            && crash.final_until.is_some_and(|until| detected <= until)
+        {
+            crash.forgotten.entry(pair.observer).or_insert(detection);
+        }
+    }
+
+    fn marked_down_since(&self, node: NodeId) -> Option<Time> {
+        let opinions = self.subjects.get(&node)?;
+        (!opinions.declared_by.is_empty()).then_some(opinions.declared_since)
+    }
+
+    fn considered_dead_since(&self, Pair { observer, subject }: Pair) -> Option<Time> {
+        let since = self.subjects.get(&subject)?.by_observer.get(&observer)?.considered_dead_since;
+        (since != Time::NEVER).then_some(since)
+    }
+
+    /// When an observer started, or started to watch a subject that is down.
+    fn watched_since(&self, Pair { observer, subject }: Pair) -> Time {
+        let since = self.subjects.get(&subject).and_then(|opinions| opinions.watched_since.get(&observer));
+        since.copied().unwrap_or_else(|| self.last_started(observer))
+    }
+
+    /// The observers that count for a crash: those that have detected it, even if they have crashed since,
+    /// and those of `observers` that are up.
+    fn detections(&self, crash: &OpenCrash, observers: &[NodeId]) -> BTreeMap<NodeId, Detection> {
+        let subject = crash.record.node;
+        let detection = |observer: &NodeId| {
+            let pair = Pair { observer: *observer, subject };
+            (
+                *observer,
+                Detection { watched_since: self.watched_since(pair), at: self.considered_dead_since(pair) },
+            )
+        };
+        let with_opinion =
+            self.subjects.get(&subject).into_iter().flat_map(|opinions| opinions.by_observer.keys());
+        let detected = with_opinion.map(detection).filter(|(_, detection)| detection.at.is_some());
+        let up = observers.iter().filter(|observer| !self.down[observer.index()]).map(detection);
+        let mut detections: BTreeMap<_, _> = detected.chain(up).collect();
+        detections.extend(&crash.forgotten);
+        detections
+    }
+
+    pub(super) fn close_crash(&mut self, mut open: OpenCrash, observers: &[NodeId], now: Time) {
+        let mut crash = open.record;
         if crash.at < self.count_from {
             return;
         }
-        let no_opinions = SubjectOpinions::default();
-        let opinions = self.subjects.get(&crash.node).unwrap_or(&no_opinions);
         let not_before_crash = |time: Time| time.max(crash.at);
-        let dead_opinion = |node: &NodeId| {
-            opinions.by_observer.get(node).filter(|times| times.considered_dead_since != Time::NEVER)
-        };
-        // Two groups count: observers that consider the node dead, even if they have crashed since, and
-        // observers that are up and trust it. Each counts from the time at which it started, or started to
-        // watch.
-        let detected_by = opinions.by_observer.keys().filter(|node| dead_opinion(node).is_some());
-        let undetected_by =
-            observers.iter().filter(|node| dead_opinion(node).is_none() && !self.down[node.index()]);
-        let started_at = |node: &NodeId| {
-            let time = opinions.watched_since.get(node).or_else(|| self.restarted.get(node));
-            time.copied().unwrap_or(Time::ZERO)
-        };
-        for observer in detected_by.clone().chain(undetected_by.clone()).copied() {
-            let declared = dead_opinion(&observer).map(|times| not_before_crash(times.considered_dead_since));
-            self.pair_stats.close_crash(observer, &crash, declared);
+        let (mut start_times, mut detection_times) = (Vec::new(), Vec::new());
+        for (observer, detection) in self.detections(&open, observers) {
+            let detected = detection.at.map(not_before_crash);
+            self.pair_stats.close_crash(observer, &crash, detected);
+            start_times.push(detection.watched_since);
+            detection_times.extend(detected);
         }
-        let start_times = detected_by.clone().chain(undetected_by).map(started_at).collect();
-        let declared = detected_by
-            .filter_map(dead_opinion)
-            .map(|times| not_before_crash(times.considered_dead_since))
-            .collect();
-        let Dissemination { first, majority, all } = Dissemination::of(start_times, declared);
+        let Dissemination { first, majority, all } = Dissemination::of(start_times, detection_times);
         (crash.first_detected, crash.majority_detected, crash.all_detected) = (first, majority, all);
         crash.declared = match self.authority {
-            Authority::FirstObserver => crash.first_detected,
+            Authority::FirstObserver => first,
             Authority::Protocol => {
-                (!opinions.declared_by.is_empty()).then_some(not_before_crash(opinions.declared_since))
+                crash.declared.or(self.marked_down_since(crash.node)).map(not_before_crash)
             }
         };
-        let dead_until = crash.declared.unwrap_or(now);
-        self.outcome.undetected_downtime_nanos += u128::from((dead_until - crash.at).nanos());
+        open.marked_down(now);
+        let undetected = (crash.declared.unwrap_or(now) - crash.at) + open.marked_up_for;
+        self.outcome.undetected_downtime_nanos += u128::from(undetected.nanos());
         self.outcome.crashes.push(crash);
     }
 }

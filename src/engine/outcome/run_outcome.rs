@@ -150,7 +150,7 @@ pub struct WrongOpinion {
     pub late: Option<Span>,
 }
 
-/// A crash and its detection. Opinions that were corrected before the node restarted do not count.
+/// A crash and its detection. Opinions that a late heartbeat withdrew do not count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct CrashRecord {
     /// The node that crashed.
@@ -220,6 +220,8 @@ pub const MAX_WRONG_OPINIONS: usize = 100_000;
 /// The results of one run. Times are in nanoseconds.
 #[derive(Clone, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
 pub struct Outcome {
+    /// When the run ended.
+    pub end: Time,
     /// All crashes after the warm-up, in the order in which they happened.
     pub crashes: Vec<CrashRecord>,
     /// The first [`MAX_WRONG_OPINIONS`] wrong opinions, in the order in which they ended.
@@ -230,8 +232,10 @@ pub struct Outcome {
     pub pairs_omitted: u64,
     /// The number of wrong opinions by cause, in the order of [`Cause::ALL`].
     pub wrong_opinions_by_cause: [u64; Cause::ALL.len()],
-    /// How often a living node was considered dead. Overlapping opinions of several observers count once.
+    /// How often the cluster marked a living node down.
     pub false_positives: u64,
+    /// Living nodes that were marked down from the first half of the measured time until its end.
+    pub stuck_down: u64,
     /// The number of wrong suspicions by cause, in the order of [`Cause::ALL`].
     pub false_suspicions_by_cause: [u64; Cause::ALL.len()],
     /// Wrong opinions that began after the warm-up and whose duration is known.
@@ -245,9 +249,11 @@ pub struct Outcome {
     pub wrong_opinion_ends: u64,
     /// The time during which both nodes of a pair were up, summed over all pairs.
     pub pair_nanos: u128,
-    /// The time during which nodes were up, summed over all watched nodes.
+    /// The time during which nodes were up, summed over all nodes whose crashes count.
     pub node_nanos: u128,
-    /// The time from a crash until the node was marked down, summed over all crashes.
+    /// The part of this time in which no observer watched the node.
+    pub unwatched_node_nanos: u128,
+    /// The time during which a crashed node was not marked down, summed over all crashes.
     pub undetected_downtime_nanos: u128,
     /// The time during which living nodes were marked down, summed over all nodes.
     pub false_downtime_nanos: u128,

@@ -47,9 +47,6 @@ impl Scorer {
         let SilenceEvidence { last_heartbeat, missing, .. } = evidence;
         let (start, end, ending, late) = (now, Time::NEVER, WrongOpinionEnd::RunEnded, None);
         let opinions = self.subjects.entry(pair.subject).or_default();
-        if opinions.wrong_opinions.is_empty() && now >= self.count_from {
-            self.outcome.false_positives += 1;
-        }
         let wrong_opinion = WrongOpinion { pair, start, end, ending, cause, last_heartbeat, missing, late };
         opinions.wrong_opinions.insert(pair.observer, wrong_opinion);
     }
@@ -82,7 +79,9 @@ impl Scorer {
         if times.considered_dead_since == Time::NEVER {
             return; // It only suspected the subject.
         }
+        let detected = times.considered_dead_since;
         *times = OpinionTimes { considered_dead_since: Time::NEVER, trusted_at: now };
+        self.withdraw_detection(pair, detected);
         self.end_wrong_opinion(pair, now, WrongOpinionEnd::Corrected);
         if self.authority == Authority::FirstObserver {
             self.end_declaration(pair, now);

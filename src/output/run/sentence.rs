@@ -3,7 +3,6 @@
 use std::fmt::Write as _;
 
 use super::{RunReport, WRONG_OPINION_CAUSES, percent};
-use crate::engine::traits::Authority;
 use crate::output::numbers::{format_number, format_seconds};
 
 impl RunReport<'_> {
@@ -32,7 +31,7 @@ impl RunReport<'_> {
     fn detection_sentence(&self) -> String {
         let crashes = self.value("crashes").unwrap_or(0.0);
         let detected = self.value("detected").unwrap_or(0.0);
-        let Some(mean) = self.value("detection_s_mean") else {
+        let Some(mean) = self.value("detected_s_mean") else {
             return if crashes == 0.0 {
                 "No crash was counted, so there was nothing to detect.".to_owned()
             } else {
@@ -43,13 +42,15 @@ impl RunReport<'_> {
             format!("The cluster detected one crash after {}", format_seconds(mean))
         } else {
             let mut text = format!("The cluster detects a crash after {} on average", format_seconds(mean));
-            if let Some(p99) = self.value("detection_s_p99").filter(|_| detected >= 100.0) {
+            if let Some(p99) =
+                self.value("detection_s_p99").filter(|p99| p99.is_finite() && detected >= 100.0)
+            {
                 let _ = write!(text, ", and 99 % of crashes within {}", format_seconds(p99));
             }
             text
         };
         text.push('.');
-        if let Some(all) = self.value("detection_all_s_mean").filter(|all| *all > mean) {
+        if let Some(all) = self.value("detection_all_s_mean").filter(|all| all.is_finite() && *all > mean) {
             let _ = write!(text, " All observers have detected it after {} on average.", format_seconds(all));
         }
         if let Some(early) = self.value("already_dead").filter(|early| *early > 0.0) {
@@ -74,7 +75,9 @@ impl RunReport<'_> {
 
     pub(in crate::output) fn false_positive_sentence(&self) -> String {
         let count = self.value("false_positives").unwrap_or(0.0);
-        let Some(rate) = self.estimate("false_positives_per_node_day") else { return String::new() };
+        let Some(rate) = self.estimate("false_positives_per_node_day") else {
+            return format!(" The cluster declared a living node dead {} times.", format_number(count));
+        };
         let high = rate.interval.map_or(f64::INFINITY, |interval| interval.high);
         if count == 0.0 && self.value("query_accuracy").is_some_and(|accuracy| accuracy < 1.0) {
             return format!(
@@ -90,13 +93,8 @@ impl RunReport<'_> {
                 format_number(high)
             );
         }
-        let who = match self.scenario.topology_properties().authority {
-            Authority::FirstObserver => "The cluster declared",
-            // The count is about single observers, even if they need a quorum to act.
-            Authority::Protocol => "At least one observer considered",
-        };
         format!(
-            " {who} a living node dead {} times, which is {} times per node and day{}.",
+            " The cluster declared a living node dead {} times, which is {} times per node and day{}.",
             format_number(count),
             format_number(rate.value),
             self.main_cause()

@@ -13,6 +13,7 @@ use crate::engine::monitoring::CheckSchedule;
 use crate::engine::outcome::run_outcome::CrashRecord;
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{FaultEffect, Opinion};
+use crate::scenario::Scenario;
 
 /// The observer that first detected the crash. If none did, the node that received most messages from it before.
 pub(super) fn first_observer(crash: &CrashRecord, event_log: &RecordedEvents) -> Option<NodeId> {
@@ -35,6 +36,19 @@ pub(super) fn first_observer(crash: &CrashRecord, event_log: &RecordedEvents) ->
     })
 }
 
+/// The last monitor or coordinator that crashed. It may be the reason why no node received any message.
+pub(super) fn crashed_observer(scenario: &Scenario, event_log: &RecordedEvents) -> Option<NodeId> {
+    let crashed = event_log.all().filter_map(|logged| match &logged.event {
+        Event::FaultStarted(fault) if is_crash(&fault.effect) => fault.node,
+        _ => None,
+    });
+    crashed.filter(|node| node.0 >= scenario.cluster().members).last()
+}
+
+fn is_crash(effect: &FaultEffect) -> bool {
+    matches!(effect, FaultEffect::Crash { .. })
+}
+
 /// Creates the report of a crash.
 pub(super) fn explain_crash(
     incident: &Incident<'_>,
@@ -42,7 +56,7 @@ pub(super) fn explain_crash(
     context: &IncidentContext<'_>,
 ) -> IncidentReport {
     let total = incident.outcome.crashes.len();
-    let result = match (crash.declared.or(crash.first_detected), crash.restarted) {
+    let result = match (crash.declared, crash.restarted) {
         (Some(detected), _) if detected > crash.at => {
             format!("It was detected {} later.", format_duration(detected - crash.at))
         }
@@ -50,15 +64,16 @@ pub(super) fn explain_crash(
         (None, Some(restarted)) => {
             format!("It restarted {} later without being detected.", format_duration(restarted - crash.at))
         }
-        (None, None) => "The run ended before the crash was detected.".to_owned(),
+        (None, None) => format!(
+            "It was still undetected when the run ended {} later.",
+            format_duration(incident.outcome.end - crash.at)
+        ),
     };
     IncidentReport {
-        title: vec![
-            format!("{}: crash {} of {total}", incident.run_label(), incident.number),
-            format!("{} crashed at {}. {result}", context.subject(), format_time(crash.at)),
-        ],
+        answer: format!("{} crashed at {}. {result}", context.subject(), format_time(crash.at)),
+        title: format!("{}: crash {} of {total}", incident.run_label(), incident.number),
         events: collapse(&event_lines::event_lines(context), MAX_EVENT_LINES),
-        conclusion: CrashExplanation { crash, context }.conclusion(),
+        explanation: CrashExplanation { crash, context }.conclusion(),
         settings: Vec::new(),
         reference: Some(("crash", crash.at)),
     }
@@ -123,7 +138,7 @@ impl CrashExplanation<'_, '_> {
     fn conclusion(&self) -> Vec<String> {
         let CrashRecord { at, declared, .. } = *self.crash;
         let subject = self.context.subject();
-        let detected = self.crash.first_detected.filter(|first| declared.unwrap_or(*first) > at);
+        let detected = self.crash.first_detected.filter(|_| declared.is_some_and(|declared| declared > at));
         let Some(first) = detected else { return vec![self.undetected_text()] };
         let mut conclusion = Vec::new();
         if first <= at {
@@ -145,9 +160,25 @@ impl CrashExplanation<'_, '_> {
     fn undetected_text(&self) -> String {
         let (crash, scenario) = (self.crash, self.context.scenario);
         let subject = self.context.subject();
-        if crash.already_declared || crash.first_detected == Some(crash.at) {
+        if crash.already_declared && crash.declared.is_some() {
             return format!(
                 "{subject} had already been declared dead, wrongly, so there was nothing to detect."
+            );
+        }
+        if let Some(first) = crash.first_detected {
+            return format!(
+                "An observer considered {subject} dead after {}, but the cluster never declared it dead.",
+                format_duration(first - crash.at)
+            );
+        }
+        if let Some(observer) = self.context.observer
+            && let Some(down) = self.context.last_fault(Some(observer), Time::NEVER, is_crash)
+            && down.until > crash.at
+        {
+            return format!(
+                "Its observer {} crashed at {}. Another observer, such as a standby monitor, would help.",
+                self.context.name(observer),
+                format_time(down.from)
             );
         }
         let timeout = scenario.detector_silence().filter(|_| !scenario.detector.is_disabled());

@@ -3,6 +3,7 @@
 
 mod crash;
 mod event_lines;
+mod remedies;
 mod repetitions;
 mod wrong_opinion;
 
@@ -45,17 +46,22 @@ pub enum IncidentKind<'a> {
     Crash(&'a CrashRecord),
 }
 
+/// Whether a setting, in the syntax of `--set`, is valid and gives the run an outcome that passes a test.
+type SettingTest<'a> = &'a dyn Fn(&str, &dyn Fn(&Outcome) -> bool) -> bool;
+
 /// The explanation.
 #[derive(Clone, Debug, Serialize)]
 pub struct IncidentReport {
-    /// The lines of the title.
-    pub title: Vec<String>,
+    /// What happened and why, in one or two sentences.
+    pub answer: String,
+    /// Paragraphs with the details, and with what would have helped.
+    pub explanation: Vec<String>,
+    /// Settings that would have helped, in the syntax of `--set`.
+    pub settings: Vec<String>,
+    /// Names the run and the incident.
+    pub title: String,
     /// The events.
     pub events: Vec<IncidentEvent>,
-    /// The paragraphs after the events.
-    pub conclusion: Vec<String>,
-    /// Settings that would have prevented it, in the syntax of `--set`.
-    pub settings: Vec<String>,
     /// What relative times refer to, and its time.
     #[serde(skip)]
     reference: Option<(&'static str, Time)>,
@@ -157,7 +163,7 @@ impl<'a> Incident<'a> {
     }
 
     /// Whether the wrong opinion did not happen in another run with this outcome.
-    pub fn is_prevented_in(&self, outcome: &Outcome) -> bool {
+    fn is_prevented_in(&self, outcome: &Outcome) -> bool {
         let IncidentKind::WrongOpinion(wrong_opinion) = self.kind else { return true };
         let known = outcome.wrong_opinions_total() == outcome.wrong_opinions.len() as u64
             || outcome.wrong_opinions.last().is_some_and(|last| last.start > wrong_opinion.end);
@@ -170,7 +176,7 @@ impl<'a> Incident<'a> {
     }
 
     /// Explains the incident with the recorded events. A setting is suggested only if `helps` confirms it.
-    pub fn explain(&self, event_log: &RecordedEvents, helps: &dyn Fn(&str) -> bool) -> IncidentReport {
+    pub fn explain(&self, event_log: &RecordedEvents, helps: SettingTest<'_>) -> IncidentReport {
         match self.kind {
             IncidentKind::WrongOpinion(wrong_opinion) => {
                 let Pair { observer, subject } = wrong_opinion.pair;
@@ -179,7 +185,8 @@ impl<'a> Incident<'a> {
                 wrong_opinion::explain_wrong_opinion(self, wrong_opinion, &context, helps)
             }
             IncidentKind::Crash(crash) => {
-                let observer = crash::first_observer(crash, event_log);
+                let observer = crash::first_observer(crash, event_log)
+                    .or_else(|| crash::crashed_observer(self.scenario, event_log));
                 let detected = crash.first_detected.unwrap_or(Time::NEVER);
                 let context = IncidentContext::new(self, (observer, crash.node), event_log, detected);
                 crash::explain_crash(self, crash, &context)
@@ -322,8 +329,17 @@ impl IncidentReport {
     /// Formats the report as text with at most 80 characters per line.
     pub fn text(&self) -> String {
         let mut page = String::new();
-        self.title.iter().for_each(|line| push_wrapped(&mut page, "", line));
+        push_wrapped(&mut page, "", &self.answer);
+        for paragraph in &self.explanation {
+            page.push('\n');
+            push_wrapped(&mut page, "", paragraph);
+        }
+        for (position, setting) in self.settings.iter().enumerate() {
+            page.push_str(if position == 0 { "\nTry:" } else { " or:" });
+            page.push_str(&format!(" --set {setting}\n"));
+        }
         page.push('\n');
+        push_wrapped(&mut page, "", &self.title);
         let headings = ["time".to_owned(), self.reference.map_or(String::new(), |(name, _)| name.to_owned())];
         let times: Vec<[String; 2]> = self.events.iter().map(|event| self.time_cells(event.at)).collect();
         let widths = [0, 1].map(|column| {
@@ -340,14 +356,6 @@ impl IncidentReport {
         }
         for (event, cells) in self.events.iter().zip(&times) {
             push_wrapped(&mut page, &margin(cells), &event.text);
-        }
-        for paragraph in &self.conclusion {
-            page.push('\n');
-            push_wrapped(&mut page, "", paragraph);
-        }
-        for (position, setting) in self.settings.iter().enumerate() {
-            page.push_str(if position == 0 { "\nTry:" } else { " or:" });
-            page.push_str(&format!(" --set {setting}\n"));
         }
         page
     }

@@ -3,67 +3,76 @@
 use std::collections::BTreeSet;
 
 use super::event_lines::{is_role_of_other, kind_text};
+use super::remedies::{self, Remedy};
 use super::repetitions::collapse;
 use super::{
-    Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, count_text, event_lines, format_duration,
-    format_time,
+    Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, SettingTest, count_text, event_lines,
+    format_duration, format_time,
 };
 use crate::detectors::{in_one_unit, rounded_up};
 use crate::engine::cluster::NodeId;
 use crate::engine::event_log::{Event, MessageInfo, MessageStep, Period};
 use crate::engine::outcome::run_outcome::{Cause, WrongOpinion, WrongOpinionEnd};
 use crate::engine::time::Time;
-use crate::engine::traits::{Capacity, FaultEffect, Opinion};
+use crate::engine::traits::{Authority, Capacity, FaultEffect, Opinion};
 
 /// Creates the report of a wrong opinion.
 pub(super) fn explain_wrong_opinion(
     incident: &Incident<'_>,
     wrong_opinion: &WrongOpinion,
     context: &IncidentContext<'_>,
-    helps: &dyn Fn(&str) -> bool,
+    helps: SettingTest<'_>,
 ) -> IncidentReport {
     let WrongOpinion { pair, start, end, ending, cause, .. } = *wrong_opinion;
     let [observer, subject] = [pair.observer, pair.subject].map(|node| context.name(node));
     let total = incident.outcome.wrong_opinions_total();
     let ending = match ending {
-        WrongOpinionEnd::Corrected => format!("Then it trusted {subject} again."),
+        WrongOpinionEnd::Corrected => format!("Then {observer} trusted {subject} again."),
         WrongOpinionEnd::SubjectCrashed => format!("Then {subject} really crashed."),
         WrongOpinionEnd::ObserverCrashed => format!("Then {observer} itself crashed."),
         WrongOpinionEnd::RunEnded => "Then the run ended.".to_owned(),
     };
-    let title = vec![
-        format!("{}: wrong opinion {} of {total}", incident.run_label(), incident.number),
-        format!(
-            "{observer} wrongly considered {subject} dead for {}, from {} to {}. {ending}",
-            format_duration(end - start),
-            format_time(start),
-            format_time(end),
-        ),
-        format!("Cause: {} ({}).", cause_text(cause), cause.name()),
-    ];
-    let explanation = WrongOpinionExplanation { incident, wrong_opinion, context, observer, subject, helps };
-    let (conclusion, settings) = explanation.conclusion();
-    let silent_since = explanation.silent_since();
+    let is_declaration = |period: &Period| {
+        matches!(period.event, Event::DeclaredDead(_)) && period.from <= end && start <= period.until
+    };
+    let is_false_positive = context.scenario.topology_properties().authority == Authority::FirstObserver
+        || context.periods.iter().any(is_declaration);
+    let answer = format!(
+        "{observer} wrongly considered {subject} dead for {}, because {}.{}",
+        if end > start { format_duration(end - start) } else { "a moment".to_owned() },
+        cause_text(cause, &observer, &subject),
+        if is_false_positive { "" } else { " The cluster did not act on this opinion." },
+    );
+    let title = format!(
+        "{}: wrong opinion {} of {total}, from {} to {}. {ending}",
+        incident.run_label(),
+        incident.number,
+        format_time(start),
+        format_time(end),
+    );
+    let reasons = WrongOpinionExplanation { incident, wrong_opinion, context, observer, subject, helps };
+    let mut settings = Vec::new();
     IncidentReport {
+        answer,
+        explanation: reasons.paragraphs(is_false_positive, &mut settings),
+        settings,
         title,
         events: collapse(&event_lines::event_lines(context), MAX_EVENT_LINES),
-        conclusion: vec![conclusion],
-        settings,
-        reference: silent_since.map(|since| ("silence", since)),
+        reference: reasons.silent_since().map(|since| ("silence", since)),
     }
 }
 
 /// Describes a cause.
-fn cause_text(cause: Cause) -> &'static str {
+fn cause_text(cause: Cause, observer: &str, subject: &str) -> String {
     match cause {
-        Cause::ReportedByOther => "another node reported it as dead",
-        Cause::Partition => "a partition blocked messages",
-        Cause::Pause => "the node was paused",
-        Cause::ObserverPause => "the observer was paused",
-        Cause::Overload => "messages waited in a queue or were dropped because it was full",
-        Cause::Loss => "messages were lost",
-        Cause::StartUp => "no heartbeat had arrived yet",
-        Cause::Latency => "messages arrived too late",
+        Cause::ReportedByOther => "another node reported it as dead".to_owned(),
+        Cause::Partition => "a partition separated them".to_owned(),
+        Cause::Pause => format!("{subject} was paused"),
+        Cause::ObserverPause => format!("{observer} itself was paused"),
+        Cause::Overload => "messages arrived faster than they were handled".to_owned(),
+        Cause::Loss => "messages were lost".to_owned(),
+        Cause::StartUp => "no heartbeat had arrived yet".to_owned(),
+        Cause::Latency => "no heartbeat arrived in time".to_owned(),
     }
 }
 
@@ -74,30 +83,50 @@ struct WrongOpinionExplanation<'i, 'a> {
     context: &'i IncidentContext<'a>,
     observer: String,
     subject: String,
-    /// Whether a setting, in the syntax of `--set`, prevents the wrong opinion.
-    helps: &'i dyn Fn(&str) -> bool,
+    helps: SettingTest<'i>,
 }
 
 impl WrongOpinionExplanation<'_, '_> {
-    /// The reason with advice, and the settings that would have prevented the wrong opinion.
-    fn conclusion(&self) -> (String, Vec<String>) {
-        let mut settings = Vec::new();
+    /// The reason and the advice. Adds the settings that would have helped.
+    fn paragraphs(&self, is_false_positive: bool, settings: &mut Vec<String>) -> Vec<String> {
         let reason = match self.wrong_opinion.cause {
-            Cause::ReportedByOther => return (self.relayed(), settings),
+            Cause::ReportedByOther => return vec![self.relayed()],
             Cause::Partition => self.partition(),
             Cause::Pause => self.pause(),
-            Cause::ObserverPause => self.observer_paused(&mut settings),
+            Cause::ObserverPause => self.observer_paused(settings),
             Cause::Overload => self.overload(),
             Cause::Loss => self.loss(),
             Cause::StartUp => self.start_up(),
             Cause::Latency => match self.other_monitor() {
                 // The subject sends its heartbeats to another monitor now, so a longer timeout would not help.
-                Some(reason) => return (reason, settings),
+                Some(reason) => return vec![reason],
                 None => self.latency(),
             },
         };
-        let advice = self.timeout_advice(&mut settings);
-        (format!("{reason} {advice}"), settings)
+        let remedy = match self.wrong_opinion.cause {
+            Cause::Partition => remedies::quorum(self.incident, self.helps),
+            Cause::Overload => remedies::capacity(self.incident, self.helps),
+            _ => None,
+        };
+        let advice = match (remedy, self.wrong_opinion.cause) {
+            (Some(Remedy { text, setting }), _) => {
+                settings.push(setting);
+                text
+            }
+            (None, Cause::Partition) if !is_false_positive => return vec![reason],
+            (None, Cause::Partition) => format!(
+                "A partition looks like a crash. A quorum helps only if most observers can still reach the node. {} \
+                 A timeout that outlasts the partition also delays the detection of every crash.",
+                self.timeout_advice(settings)
+            ),
+            (None, _) => self.timeout_advice(settings),
+        };
+        vec![reason, advice]
+    }
+
+    /// Whether the wrong opinion does not happen with this setting.
+    fn is_prevented_by(&self, setting: &str) -> bool {
+        (self.helps)(setting, &|outcome| self.incident.is_prevented_in(outcome))
     }
 
     /// When the silence that led to the wrong opinion began for the detector.
@@ -151,7 +180,7 @@ impl WrongOpinionExplanation<'_, '_> {
             extra.fraction(clock_speed),
             context.scenario.heartbeat_timing().interval,
         );
-        match longer_timeout.assignment.filter(|setting| (self.helps)(setting)) {
+        match longer_timeout.assignment.filter(|setting| self.is_prevented_by(setting)) {
             Some(setting) => {
                 settings.push(setting);
                 format!("{text}: {} would have prevented it.", longer_timeout.description)
@@ -332,8 +361,7 @@ impl WrongOpinionExplanation<'_, '_> {
         let blocked =
             self.messages(|_, step| matches!(step, MessageStep::Blocked | MessageStep::AttemptBlocked));
         format!(
-            "A partition separated {} and {}{}. It blocked {} before the timeout expired. Only a longer timeout or a \
-             quorum of observers on several sides would help.",
+            "A partition separated {} and {}{}. It blocked {} before the timeout expired.",
             self.observer,
             self.subject,
             duration_text(partition),
@@ -368,7 +396,7 @@ impl WrongOpinionExplanation<'_, '_> {
         let Some(length) = pause.map(|pause| pause.until - pause.from) else { return text };
         let guard = in_one_unit(rounded_up(length.fraction(0.5)));
         let setting = format!("verdict.local_pause_guard={guard}");
-        if !(self.helps)(&setting) {
+        if !self.is_prevented_by(&setting) {
             return text;
         }
         settings.push(setting);
@@ -396,8 +424,7 @@ impl WrongOpinionExplanation<'_, '_> {
         }
         match context.scenario.topology_properties().capacity {
             Some(Capacity { per_message, queue }) => format!(
-                "{text} {} needs {per_message} for each message, and its queue holds {queue}. It must be faster or receive \
-                 fewer messages.",
+                "{text} {} needs {per_message} for each message, and its queue holds {queue}.",
                 self.observer
             ),
             None => text,

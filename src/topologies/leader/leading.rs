@@ -185,13 +185,16 @@ impl Leader {
             let is_new_leader = state.leader != Some(from);
             let is_newest = is_new_leader || sent >= state.dead_nodes_sent_at;
             state.leader = Some(from);
-            state.leader_received_at = context.now();
-            self.reset_election_timer(state, context);
+            // If all members send heartbeats, only the replies of a known leader count, as in MongoDB.
+            if is_new_leader || self.heartbeats == HeartbeatSenders::Leader {
+                state.leader_received_at = context.now();
+                state.leader_sent_at = if is_new_leader { sent } else { state.leader_sent_at.max(sent) };
+                self.reset_election_timer(state, context);
+            }
             if std::mem::take(&mut state.declarations_stand) {
                 state.dead.as_slice().iter().for_each(|node| context.declare_alive(*node));
             }
             if is_newest {
-                state.leader_sent_at = if is_new_leader { sent } else { state.leader_sent_at.max(sent) };
                 state.dead_nodes_sent_at = sent;
                 self.adopt_dead_nodes(state, context, dead_nodes);
             }

@@ -4,34 +4,12 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use hbsim::engine::outcome::run_outcome::{Cause, MissingCounts};
-use hbsim::engine::rng::{Random, RandomPurpose, RandomStreams};
 use hbsim::metrics::{RunRecord, find_estimate, summarise};
 
 use super::{run, scenario};
+use crate::choices::Choices;
 
 const SCENARIOS: u64 = 200;
-
-/// The choices for one scenario.
-struct Choices(Random);
-
-impl Choices {
-    fn below(&mut self, bound: usize) -> usize {
-        (self.0.fraction() * bound as f64) as usize
-    }
-
-    fn happens(&mut self, probability: f64) -> bool {
-        self.0.fraction() < probability
-    }
-
-    fn pick(&mut self, items: &[&'static str]) -> &'static str {
-        items[self.below(items.len())]
-    }
-
-    /// A number of milliseconds in a range.
-    fn millis(&mut self, min: usize, max: usize) -> usize {
-        min + self.below(max - min)
-    }
-}
 
 /// The keys of a topology, and nodes for its faults.
 const TOPOLOGIES: [(&str, &[&str]); 18] = [
@@ -87,7 +65,7 @@ const END_S: usize = 45;
 
 /// A scenario with a few nodes and many faults.
 fn random_scenario(number: u64) -> String {
-    let mut choices = Choices(RandomStreams::new(number, 0).of(RandomPurpose::PeerChoice).at(1, 1));
+    let mut choices = Choices::new(number);
     let (topology, special_nodes) = TOPOLOGIES[(number % TOPOLOGIES.len() as u64) as usize];
     let mut lines = vec![
         format!("seed = {number}"),

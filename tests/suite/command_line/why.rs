@@ -19,6 +19,11 @@ fn explanations_are_as_stored_in_tests_why() {
         ("pause", &["tests/why/pause.toml"]),
         ("observer-pause", &["tests/why/observer-pause.toml"]),
         ("partition", &["tests/why/partition.toml", "--wrong-opinion", "2"]),
+        ("partition-quorum", &["split-brain"]),
+        ("partition-leader", &["isolated-leader"]),
+        ("partition-outvoted", &["one-way", "--set", "faults.0.direction=in", "--set", "topology.quorum=2"]),
+        ("crash-without-monitor", &["monitor-dies", "--crash", "40"]),
+        ("crash-before-restart-of-monitor", &["monitor-dies", "--set", "faults.0.for=5s", "--crash", "1"]),
         ("tcp", &["tests/why/tcp.toml"]),
         ("fast-clock", &["tests/why/fast-clock.toml"]),
         ("standby", &["tests/why/standby.toml"]),
@@ -114,7 +119,7 @@ fn the_number_of_a_wrong_opinion_is_its_row_in_the_table() {
     let rows = wrong_opinions(&scratch("why-rows").join("out"), &["lossy-network"]);
     for number in [1, rows.len()] {
         let report = hbsim_ok(&["why", "lossy-network", "--wrong-opinion", &number.to_string()]).stdout;
-        let title = report.lines().nth(1).expect("the title has two lines");
+        let title = report.lines().next().expect("the answer");
         let [observer, subject, _] = &rows[number - 1];
         assert!(
             title.starts_with(&format!("{observer} ")) && title.contains(&format!(" {subject} ")),
@@ -128,7 +133,7 @@ fn an_explanation_can_be_printed_as_json() {
     let json = hbsim_ok(&["why", "lossy-network", "--format", "json"]).stdout;
     let explanation: serde_json::Value = serde_json::from_str(&json).expect("the output is JSON");
     let text = |value: &serde_json::Value| value.as_str().unwrap_or_default().to_owned();
-    assert!(text(&explanation["title"][0]).starts_with("lossy-network, replication 0: "), "{json}");
+    assert!(text(&explanation["title"]).starts_with("lossy-network, replication 0: "), "{json}");
     assert!(explanation["events"][0]["time_s"].is_number(), "{json}");
     assert!(text(&explanation["settings"][0]).starts_with("detector.timeout="), "{json}");
 }

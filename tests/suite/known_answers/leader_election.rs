@@ -116,10 +116,9 @@ fn without_faults_there_is_one_election() {
 }
 
 /// All nodes send heartbeats to all others. A follower waits for its election timeout since the leader's last
-/// heartbeat or its last reply, whichever is younger. All followers share the age of the heartbeat. The mean
-/// of the first detection follows by integration.
+/// reply. The mean of the first detection follows by integration.
 #[test]
-fn followers_count_heartbeats_and_replies_of_the_leader() {
+fn followers_count_only_replies_of_the_leader() {
     const INTERVAL: f64 = 2.0;
     const TIMEOUT: (f64, f64) = (10.0, 11.5);
     const STEPS: u32 = 150;
@@ -130,15 +129,11 @@ fn followers_count_heartbeats_and_replies_of_the_leader() {
     }
     let (min, max) = TIMEOUT;
     // The probability that one follower still waits at this time after the crash.
-    let waits = |time: f64, heartbeat_age: f64| {
-        mean(0.0, INTERVAL, |reply_age| {
-            ((max - time - heartbeat_age.min(reply_age)) / (max - min)).clamp(0.0, 1.0)
-        })
-    };
+    let waits =
+        |time: f64| mean(0.0, INTERVAL, |reply_age| ((max - time - reply_age) / (max - min)).clamp(0.0, 1.0));
     let mut sheet = Sheet::new("leader-heartbeats-of-all");
     for (seed, nodes) in [(4901, 3), (4902, 7)] {
-        let all_wait =
-            |time: f64| mean(0.0, INTERVAL, |age| libm::pow(waits(time, age), f64::from(nodes - 1)));
+        let all_wait = |time: f64| libm::pow(waits(time), f64::from(nodes - 1));
         let first = min - INTERVAL;
         let known = first + (max - first) * mean(first, max, all_wait);
         let more = ", heartbeats = 'all', pre_vote = true, check_quorum = true";

@@ -63,6 +63,7 @@ fn no_other_message_of_a_member_restarts_the_election_timeout() {
         (N2, Message::MemberHeartbeat(1)),
         (N0, Message::HeartbeatReply(1)),
         (N0, Message::LeaderReply(0)),
+        (N0, Message::Heartbeat(1, None)),
     ] {
         let mut node = follower(all_send());
         node.receive(2_000, from, message);

@@ -1,0 +1,188 @@
+//! Measures and goals mean what `docs/measures.md` says, in cases whose results can be derived by hand.
+
+use std::path::Path;
+
+use hbsim::Simulation;
+use hbsim::config::Document;
+use hbsim::output::Summary;
+use hbsim::scenario::Scenario;
+
+use crate::program::{hbsim_ok, hbsim_with_input};
+
+/// Heartbeats are sent at whole seconds and take 1 ms.
+const SCENARIO: &str = "duration = '10m'
+replications = 2
+cluster.regions = { east = 5, west = 5 }
+topology = { kind = 'centralized', interval = '1s', phase = 'aligned' }
+detector = { kind = 'timeout', timeout = '3s' }
+";
+
+const EARLY_CRASH: &str = "{kind='crash',nodes='n0',at='10.5s'}";
+
+fn simulate(settings: &[&str]) -> Summary {
+    let mut document = Document::parse("test", SCENARIO).expect("it is TOML");
+    settings.iter().for_each(|setting| document.set(setting).expect("the setting is valid"));
+    Simulation::new(&Scenario::read(&document, Path::new("")).unwrap_or_else(|error| panic!("{error}"))).run()
+}
+
+fn value(summary: &Summary, measure: &str) -> f64 {
+    summary.estimate(measure).unwrap_or_else(|| panic!("there is no {measure}")).value
+}
+
+#[track_caller]
+fn assert_values(settings: &[&str], expected: &[(&str, f64)]) {
+    let summary = simulate(settings);
+    for (measure, expected) in expected {
+        let found = value(&summary, measure);
+        assert!(
+            found == *expected || (found - expected).abs() < 1e-6,
+            "{settings:?}: {measure} is {found}, not {expected}"
+        );
+    }
+}
+
+#[track_caller]
+fn assert_goal_missed(settings: &[&str], measure: &str, reason: &str) {
+    let text = format!("{SCENARIO}expect = [{{ measure = '{measure}', below = 1e6 }}]");
+    let mut arguments = vec!["run", "-"];
+    arguments.extend(settings.iter().flat_map(|setting| ["--set", setting]));
+    let output = hbsim_with_input(&text, &arguments);
+    let printed =
+        format!("{} {}", output.stdout, output.stderr).split_whitespace().collect::<Vec<_>>().join(" ");
+    assert_eq!(output.code, Some(1), "{printed}");
+    assert!(printed.contains(reason), "{printed}");
+}
+
+#[test]
+fn a_later_restart_of_observers_does_not_change_a_detection_time() {
+    for (topology, observers) in [
+        ("kind='centralized'", "m0"),
+        ("kind='pull'", "m0"),
+        ("kind='pairs'", "n1"),
+        ("kind='centralized',monitors=2,redundancy='standby'", "m0"),
+        ("kind='centralized',monitors=3,quorum=2", "monitors"),
+        ("kind='hierarchical'", "coordinators"),
+        ("kind='hierarchical'", "globals"),
+        ("kind='peers',quorum=2", "n1..n9"),
+        ("kind='gossip'", "n1..n9"),
+        ("kind='leader',election_timeout=['2s','4s']", "n1..n9"),
+    ] {
+        let topology = format!("topology={{{topology},interval='1s'}}");
+        let answer = |faults: String| {
+            let output = hbsim_with_input(
+                SCENARIO,
+                &["why", "-", "--crash", "1", "--set", &topology, "--set", &faults],
+            );
+            output.stdout.lines().next().unwrap_or_else(|| panic!("{}", output.stderr)).to_owned()
+        };
+        let without = answer(format!("faults=[{EARLY_CRASH}]"));
+        assert!(without.contains("It was detected"), "{without}");
+        for length in ["1s", "30s"] {
+            let restart = format!("{{kind='crash',nodes='{observers}',at='8m',for='{length}'}}");
+            assert_eq!(answer(format!("faults=[{EARLY_CRASH},{restart}]")), without, "{topology} {restart}");
+        }
+    }
+}
+
+#[test]
+fn the_time_to_detect_a_crash_again_is_undetected_downtime() {
+    assert_values(
+        &[&format!("faults=[{EARLY_CRASH},{{kind='crash',nodes='m0',at='8m',for='5s'}}]")],
+        &[
+            ("detection_s_mean", 2.501),
+            ("detection_all_s_mean", 2.501),
+            ("undetected_downtime_s", 2.0 * (2.501 + 3.0)),
+        ],
+    );
+}
+
+#[test]
+fn an_undetected_crash_has_an_infinite_detection_time() {
+    for undetected in [
+        "{kind='crash',nodes='n1',at='5m',for='1s'}",
+        "{kind='crash',nodes='n1',at='5m'},{kind='crash',nodes='m0',at='4m'}",
+    ] {
+        let faults = format!("faults=[{EARLY_CRASH},{undetected}]");
+        assert_values(
+            &[&faults],
+            &[("undetected", 2.0), ("detection_s_p50", 2.501), ("detected_s_mean", 2.501)],
+        );
+        for measure in ["detection_s_mean", "detection_s_p99"] {
+            assert_values(&[&faults], &[(measure, f64::INFINITY)]);
+            assert_goal_missed(&[&faults], measure, "never detected 2 of 4 crashes");
+        }
+    }
+}
+
+#[test]
+fn a_crash_just_before_the_end_of_the_run_is_not_undetected() {
+    assert_values(
+        &[&format!("faults=[{EARLY_CRASH},{{kind='crash',nodes='n1',at='599s'}}]")],
+        &[("pending", 2.0), ("undetected", 0.0), ("detection_s_max", 2.501)],
+    );
+}
+
+#[test]
+fn simultaneous_crashes_do_not_give_a_limit_for_the_p99() {
+    let crashes = "faults=[{kind='crash',nodes='all',at={between=['10s','20s']}}]";
+    assert_goal_missed(
+        &[crashes, "replications=40"],
+        "detection_s_p99",
+        "crashes of the same run count less",
+    );
+}
+
+#[test]
+fn nodes_that_are_always_marked_down_meet_no_goal_about_false_positives() {
+    for warmup in ["warmup=0s", "warmup=1m"] {
+        let settings = ["network.loss=1.0", warmup];
+        assert_values(&settings, &[("false_positives", 20.0), ("stuck_down", 20.0)]);
+        for measure in ["false_positives", "false_positives_per_node_day", "wrong_opinions_per_pair_day"] {
+            assert_goal_missed(&settings, measure, "marked down most of the time");
+        }
+    }
+}
+
+#[test]
+fn a_fault_that_happens_once_has_a_count_but_no_rate() {
+    let once = "faults=[{kind='partition',isolate='n0',at='1m',for='30s'}]";
+    for duration in ["duration=5m", "duration=20m"] {
+        assert_values(&[once, duration], &[("false_positives_per_run", 1.0), ("stuck_down", 0.0)]);
+        assert_values(&[once, duration, "faults.0.every=5m"], &[("false_positives_per_node_day", 28.8)]);
+    }
+    assert_goal_missed(&[once], "false_positives_per_node_day", "has no rate");
+}
+
+/// Two losses in a row cause a false positive: 0.9 × 0.1² × 86,400 times a day.
+#[test]
+fn time_without_an_observer_does_not_lower_the_rate_of_false_positives() {
+    let crash = "faults=[{kind='crash',nodes='m0',at='2m'}]";
+    let summary = simulate(&[crash, "network.loss=0.1", "detector.timeout=2.5s", "replications=100"]);
+    let rate = value(&summary, "false_positives_per_node_day");
+    assert!((rate - 777.6).abs() < 80.0, "{rate}");
+}
+
+#[test]
+fn with_a_quorum_only_its_declarations_are_false_positives() {
+    for (groups, quorum, false_positives, wrong_opinions) in [
+        ("['n0..n6','n7..n9']", 1, 10.0, 42.0),
+        ("['n0..n6','n7..n9']", 5, 3.0, 42.0),
+        ("['n0','n1']", 2, 0.0, 2.0),
+    ] {
+        assert_values(
+            &[
+                &format!("topology={{kind='peers',observers='all',quorum={quorum}}}"),
+                &format!("faults=[{{kind='partition',groups={groups},at='1m',for='1m'}}]"),
+                "replications=1",
+            ],
+            &[("false_positives", false_positives), ("wrong_opinions", wrong_opinions)],
+        );
+    }
+}
+
+#[test]
+fn presets_use_all_other_nodes_as_observers_in_a_small_cluster() {
+    for (preset, nodes) in [("akka-cluster", "5"), ("ceph-osd", "3"), ("orleans", "10")] {
+        hbsim_ok(&["run", preset, "--nodes", nodes, "--replications", "2"]);
+    }
+}
