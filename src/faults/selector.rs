@@ -308,7 +308,7 @@ fn random(share: &str, value: &Value, cluster: Cluster, position: &ValuePosition
     let count = match share.strip_suffix('%') {
         Some(percent) => match percent.trim().parse::<f64>() {
             Ok(percent) if percent > 0.0 && percent <= 100.0 => {
-                Some((percent / 100.0 * f64::from(members) + 0.5) as u32)
+                Some(((percent / 100.0 * f64::from(members) + 0.5) as u32).max(1))
             }
             _ => None,
         },
@@ -320,7 +320,6 @@ fn random(share: &str, value: &Value, cluster: Cluster, position: &ValuePosition
             format!("`random:{share}` is neither a number nor a percentage"),
             "write \"random:5\" or \"random:2%\"",
         ),
-        Some(0) => position.report(value, format!("{share} of {members} nodes is less than one node")),
         Some(count) if count > members => {
             position.report(value, format!("{count} nodes are more than the {members} in the cluster"))
         }

@@ -110,7 +110,11 @@ impl Decision {
             };
         }
         let wait_s = [min, max_wait / 2.0 + mean, max_wait + max];
-        Decision { wait: "report", wait_s, mean: Ok(PredictedValue::Exactly) }
+        let mean: Result<fn(f64) -> PredictedValue, _> = match observer.trusts_living_nodes() {
+            true => Ok(PredictedValue::Exactly),
+            false => Err("a node may already be marked down when it crashes"),
+        };
+        Decision { wait: "report", wait_s, mean }
     }
 
     fn claims(self, observer: &Observer<'_>) -> [TheoryClaim; 3] {

@@ -101,13 +101,13 @@ fn check_random_scenarios(seeds: Range<u64>) {
 
 #[test]
 fn theory_agrees_with_random_scenarios() {
-    check_random_scenarios(0..80);
+    check_random_scenarios(0..60);
 }
 
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn theory_agrees_with_many_random_scenarios() {
-    check_random_scenarios(80..800);
+    check_random_scenarios(60..800);
 }
 
 #[test]
@@ -116,6 +116,7 @@ fn theory_agrees_in_special_cases() {
     for case in [
         // Heartbeats arrive after their own timeout.
         ["kind = 'centralized'", since_sent, slow, "0", "each"],
+        ["kind = 'hierarchical'", since_sent, slow, "0", "each"],
         // Monitors are up longer than members.
         ["kind = 'centralized', watch_monitors = true", timeout, fast, "0.2", "each"],
         // Observers and subjects are down at the same time.
