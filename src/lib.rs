@@ -31,6 +31,7 @@
 //! | [`topologies`], [`detectors`], [`faults`], [`latencies`] | the implementations, one file each |
 //! | [`engine`] | the simulator: [event loop](engine::simulation), [network](engine::network), [failure detection](engine::monitoring), [results of a run](engine::outcome) |
 //! | [`config`], [`scenario`], [`sweep`] | read a scenario file and report errors with their position |
+//! | [`logs`] | reads `ping` and garbage collection logs, and turns them into conditions |
 //! | [`runner`] | simulates many runs on all cores, and can resume after an interruption |
 //! | [`metrics`], [`statistics`], [`theory`] | what is measured, how certain it is, and what formulas predict |
 //! | [`tuning`] | searches for settings that meet given goals |
@@ -80,6 +81,7 @@ pub mod engine;
 pub mod faults;
 pub mod files;
 pub mod latencies;
+pub mod logs;
 pub mod metrics;
 pub mod numbers;
 pub mod output;

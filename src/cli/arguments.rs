@@ -1,6 +1,7 @@
 //! The command-line arguments, and how a scenario is read from them.
 
 mod compare;
+mod log_files;
 mod overrides;
 
 use std::io::Read;
@@ -10,6 +11,7 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 
 use super::error::CliError;
 use super::list::ListArguments;
+use super::measure::MeasureArguments;
 use super::report::ReportArguments;
 use super::schema::SchemaArguments;
 use super::trace::TraceArguments;
@@ -21,6 +23,7 @@ use crate::scenario::Scenario;
 use crate::scenario::built_in;
 use crate::scenario::built_in::BuiltIn;
 pub(super) use compare::{CompareArguments, ComparisonInput};
+pub(super) use log_files::LogFiles;
 pub(super) use overrides::Overrides;
 
 /// A deterministic simulator of failure detection: how fast does a cluster notice that a node has crashed, and how often is it wrong?
@@ -42,6 +45,8 @@ pub(super) enum Command {
     Sweep(Box<SweepArguments>),
     /// Find the settings that meet your goals with the fewest messages
     Tune(Box<TuneArguments>),
+    /// Turn ping and garbage collection logs into conditions for --in
+    Measure(MeasureArguments),
     /// Combine the parts of a sweep that was split with --shard
     Merge(MergeArguments),
     /// Simulate several scenarios and compare each with the first; [[expect]] goals are ignored
@@ -296,9 +301,8 @@ impl ScenarioSource {
 
     /// The built-in conditions with this name, unless the user has a file with the same name.
     pub(super) fn built_in_conditions(&self) -> Option<&'static BuiltIn> {
-        let has_full_name = |conditions: &&BuiltIn| conditions.name == self.scenario;
         built_in::find_conditions(&self.scenario)
-            .filter(has_full_name)
+            
             .filter(|_| !Path::new(&self.scenario).exists())
     }
 
@@ -339,14 +343,9 @@ impl ScenarioSource {
         Scenario::read(&self.document(text, more)?, self.files()).map_err(CliError::InvalidInput)
     }
 
-    /// Parses `text` without changes.
-    pub(super) fn parse_without_overrides(&self, text: &str) -> Result<Document, CliError> {
-        Document::parse(self.file_name(), text).map_err(CliError::InvalidInput)
-    }
-
     /// Parses `text` and applies all changes, and optionally one more.
     pub(super) fn document(&self, text: &str, more: Option<&str>) -> Result<Document, CliError> {
-        let mut document = self.parse_without_overrides(text)?;
+        let mut document = Document::parse(self.file_name(), text).map_err(CliError::InvalidInput)?;
         self.overrides.apply(&mut document).map_err(CliError::InvalidInput)?;
         more.map_or(Ok(()), |more| document.set(more)).map_err(CliError::InvalidInput)?;
         Ok(document)
@@ -364,7 +363,7 @@ impl ScenarioSource {
     pub(super) fn input_paths(&self, files: &[InputFile]) -> Vec<PathBuf> {
         let scenario = PathBuf::from(&self.scenario);
         let files = files.iter().map(|file| scenario.with_file_name(&file.name));
-        std::iter::once(scenario.clone()).chain(files).collect()
+        std::iter::once(scenario.clone()).chain(files).chain(self.overrides.input_paths()).collect()
     }
 
     fn not_found(&self, error: &std::io::Error) -> CliError {
@@ -377,7 +376,7 @@ impl ScenarioSource {
                 format!("{name} is a group of scenarios; to compare them, use hbsim compare {name}")
             }
             _ if self.built_in_conditions().is_some() => {
-                format!("{name} are conditions; use hbsim compare SCENARIO --under {name}")
+                format!("{name} are conditions; use hbsim run SCENARIO --in {name}")
             }
             Some(meant) => format!("did you mean {meant}?"),
             None => "hbsim list shows the built-in scenarios; hbsim new creates a new one".to_owned(),

@@ -3,7 +3,6 @@
 use std::path::{Path, PathBuf};
 
 use super::arguments::{CompareArguments, ComparisonInput, OutputFormat};
-use super::compare_under;
 use super::error::{CliError, print, print_to_stderr, stdout};
 use super::execution::Execution;
 use crate::config::printable;
@@ -14,12 +13,9 @@ use crate::output::{
     write_differences_csv, write_differences_json, write_summaries_csv, write_summaries_json,
 };
 use crate::runner::{CellResult, Experiment, Plan, ScenarioText};
-use crate::scenario::{ComparisonConditions, Scenario};
+use crate::scenario::Scenario;
 
 pub(super) fn compare(arguments: &CompareArguments) -> Result<(), CliError> {
-    if let Some(conditions) = arguments.conditions()? {
-        return compare_under::compare_under_conditions(arguments, &conditions);
-    }
     let output = &arguments.options.output;
     if arguments.differences && output.format == OutputFormat::Table {
         let reason =
@@ -28,7 +24,7 @@ pub(super) fn compare(arguments: &CompareArguments) -> Result<(), CliError> {
     }
     let inputs = ComparisonInputs::read(arguments)?;
     print_warnings(&inputs.scenarios, output.quiet);
-    let mut execution = start(arguments, None, &inputs.scenarios, &inputs.paths)?;
+    let mut execution = start(arguments, &inputs.scenarios, &inputs.paths)?;
     let compared = inputs.simulate(&mut execution)?;
     print_notes(arguments, &compared);
     if let Some(folder) = execution.folder() {
@@ -86,7 +82,6 @@ impl ComparisonInputs {
 /// Starts a comparison of these scenarios, which include all changes.
 pub(super) fn start<'a>(
     arguments: &'a CompareArguments,
-    conditions: Option<&ComparisonConditions>,
     scenarios: &[Scenario],
     inputs: &[PathBuf],
 ) -> Result<Execution<'a>, CliError> {
@@ -95,9 +90,8 @@ pub(super) fn start<'a>(
         Ok(ScenarioText { name: scenario.name.clone(), text, files: scenario.files.clone() })
     };
     let texts = scenarios.iter().map(text).collect::<Result<_, CliError>>()?;
-    let under = conditions.map(|conditions| ("--under".to_owned(), conditions.name().to_owned()));
     Execution::start(
-        Experiment::new(arguments.command(), under.into_iter().collect(), texts),
+        Experiment::new(arguments.command(), Vec::new(), texts),
         &arguments.options,
         inputs,
         None,
@@ -146,7 +140,7 @@ pub(super) fn read_results(folder: &Path) -> Result<(Scenario, Vec<RunRecord>), 
 /// The HTML report.
 pub(super) fn page(compared: &[ComparedScenario], experiment: &Experiment) -> Page {
     let command = experiment.command.clone();
-    comparison_page(compared, ComparisonPageTexts { command, conditions: None })
+    comparison_page(compared, ComparisonPageTexts { command })
 }
 
 pub(super) fn print_warnings<'a>(scenarios: impl IntoIterator<Item = &'a Scenario>, quiet: bool) {

@@ -8,7 +8,7 @@ use crate::config::Document;
 use crate::output::{SystemPrediction, prediction_rows, predictions_table, write_rows_csv, write_rows_json};
 use crate::report::push_wrapped;
 use crate::scenario::Scenario;
-use crate::scenario::built_in::{BuiltIn, EXAMPLES, SWEEPS, SYSTEMS};
+use crate::scenario::built_in::{BuiltIn, CONDITIONS, EXAMPLES, SWEEPS, SYSTEMS};
 use crate::sweep::Sweep;
 
 #[derive(Debug, Args)]
@@ -57,8 +57,9 @@ fn overview() -> Result<String, CliError> {
     page.push_str("\nReal systems with their default settings (hbsim list systems shows predictions):\n");
     let names: Vec<&str> = SYSTEMS.iter().map(BuiltIn::stem).collect();
     push_wrapped(&mut page, "", &names.join(" "));
-    page.push_str(
-        "\nhbsim run NAME simulates a scenario, and hbsim show NAME prints it.\nhbsim compare same-crashes \
+let conditions: Vec<&str> = CONDITIONS.iter().map(BuiltIn::stem).collect();
+page.push_str(&format!("\nConditions (--in NAME): {}\n", conditions.join(" ")));
+page.push_str("\nhbsim run NAME simulates a scenario, and hbsim show NAME prints it.\nhbsim compare same-crashes \
          compares six topologies, hbsim compare same-heartbeats eight\ndetectors, and hbsim compare systems all real \
          systems.\n",
     );

@@ -3,12 +3,12 @@
 mod arguments;
 mod check;
 mod compare;
-mod compare_under;
 mod error;
 mod execution;
 mod explain;
 mod list;
 mod manual;
+mod measure;
 mod merge;
 mod new;
 mod progress;
@@ -49,7 +49,8 @@ fn run_command(command: &Command) -> Result<(), CliError> {
         Command::Run(arguments) => run::run(arguments),
         Command::Sweep(arguments) => sweep::sweep(arguments),
         Command::Tune(arguments) => tune::tune(arguments),
-        Command::Merge(arguments) => merge::merge(arguments),
+Command::Measure(arguments) => measure::measure(arguments),
+Command::Merge(arguments) => merge::merge(arguments),
         Command::Compare(arguments) => compare::compare(arguments),
         Command::Report(arguments) => report::report(arguments),
         Command::Explain(arguments) => explain::explain(arguments),

@@ -10,14 +10,13 @@ use super::error::{CliError, print};
 use super::execution::{Execution, REPORT_HELP, REPORT_SIGNATURE};
 use super::run::RunResults;
 use super::tune::Search;
-use super::{compare, compare_under, sweep, sweep_results};
-use crate::config::{Document, InputFiles, printable};
-use crate::files::{OutputFile, ResultsFolder, file_error};
+use super::{compare, sweep, sweep_results};
+use crate::config::{InputFiles, printable};
+use crate::files::{OutputFile, ResultsFolder};
+use crate::output::{ComparedScenario, ComparisonPageTexts, comparison_page};
 use crate::output::Page;
-use crate::output::{CaseComparison, ComparedScenario, ComparisonPageTexts, comparison_page};
 use crate::report::to_html;
 use crate::runner::Plan;
-use crate::scenario::ComparisonConditions;
 
 #[derive(Debug, Args)]
 pub(super) struct ReportArguments {
@@ -62,7 +61,7 @@ fn page_of_results(folder: &Path) -> Result<Page, CliError> {
             sweep_results::page(&plan, &mut execution)
         }
         Some("tune") => Search::of(experiment)?.run(&mut execution)?.page(&execution),
-        Some("compare") => page_of_comparison(folder, &mut execution),
+        Some("compare") => page_of_comparison(&mut execution),
         _ => {
             let mut scenarios = experiment.read_scenarios().map_err(CliError::InvalidInput)?;
             RunResults::simulate(&mut execution, scenarios.remove(0))?.page(&execution)
@@ -70,22 +69,11 @@ fn page_of_results(folder: &Path) -> Result<Page, CliError> {
     }
 }
 
-fn page_of_comparison(folder: &Path, execution: &mut Execution<'_>) -> Result<Page, CliError> {
+fn page_of_comparison(execution: &mut Execution<'_>) -> Result<Page, CliError> {
     let plan =
         Plan::of_scenarios(execution.experiment.read_scenarios().map_err(CliError::InvalidInput)?, false);
     let compared = compared_scenarios(&plan, execution)?;
-    let path = folder.join("conditions.toml");
-    if !path.is_file() {
-        return Ok(compare::page(&compared, &execution.experiment));
-    }
-    let text = std::fs::read_to_string(&path).map_err(|error| file_error("read", &path, &error))?;
-    let name = execution.experiment.values("--under").next().unwrap_or_default().to_owned();
-    let document = Document::parse(&name, &text).map_err(CliError::InvalidInput)?;
-    let conditions = ComparisonConditions::read(&document).map_err(CliError::InvalidInput)?;
-    let scenario_cases = compare_under::group_by_scenario(&conditions, &plan, compared)?;
-    let cases = CaseComparison { names: conditions.cases().collect(), scenarios: &scenario_cases };
-    Ok(compare_under::page(&cases, &conditions, &execution.experiment))
-}
+Ok(compare::page(&compared, &execution.experiment)) }
 
 /// Creates the report for several folders of runs, compared with the first.
 fn page_of_several_runs(folders: &[PathBuf]) -> Result<Page, CliError> {
@@ -98,7 +86,7 @@ fn page_of_several_runs(folders: &[PathBuf]) -> Result<Page, CliError> {
     let names: Vec<_> = folders.iter().map(|folder| folder.to_string_lossy()).collect();
     let words: Vec<&str> = ["hbsim", "report"].into_iter().chain(names.iter().map(AsRef::as_ref)).collect();
     let command = command_line(&words, &[]);
-    Ok(comparison_page(&compared, ComparisonPageTexts { command, conditions: None }))
+    Ok(comparison_page(&compared, ComparisonPageTexts { command }))
 }
 
 /// Returns an error if a folder contains no results.

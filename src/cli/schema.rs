@@ -17,7 +17,7 @@ pub(super) struct SchemaArguments {
 enum SchemaSubject {
     /// Scenarios and sweeps
     Scenarios,
-    /// Conditions for hbsim compare --under
+    /// Conditions for --in
     Conditions,
 }
 

@@ -167,12 +167,9 @@ impl Document {
         &self.file
     }
 
-    /// Removes a top-level key.
-    pub fn remove(&mut self, key: &str) -> Option<TableEntry> {
-        match &mut self.root.kind {
-            ValueKind::Table(entries) => entries.remove(key),
-            _ => None,
-        }
+    /// Removes the key at a path, and the tables that are empty without it.
+    pub fn remove(&mut self, path: &str) -> Option<TableEntry> {
+        remove_at(&mut self.root, path)
     }
 
     /// Formats the errors that were found while this document was read.
@@ -226,6 +223,17 @@ fn insert_at(at: &mut Value, steps: &[String], value: Value, origin: &SourceLoca
             other.describe()
         )),
     }
+}
+
+fn remove_at(at: &mut Value, path: &str) -> Option<TableEntry> {
+    let ValueKind::Table(entries) = &mut at.kind else { return None };
+    let Some((step, rest)) = path.split_once('.') else { return entries.remove(path) };
+    let inner = &mut entries.get_mut(step)?.value;
+    let removed = remove_at(inner, rest)?;
+    if matches!(&inner.kind, ValueKind::Table(others) if others.is_empty()) {
+        entries.remove(step);
+    }
+    Some(removed)
 }
 
 /// Help for common syntax errors whose message does not say what to write.

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use serde::Serialize;
 
 use super::cluster::NodeId;
+use super::time::Span;
 use super::traits::Latency;
 
 /// A fault starts or ends.
@@ -135,6 +136,9 @@ pub struct Degradation {
     pub loss: f64,
     /// The factor by which messages take longer.
     pub latency_factor: f64,
+    /// The time that is added to their latency.
+    #[serde(skip)]
+    pub added_latency: Span,
 }
 
 /// A selection of links.

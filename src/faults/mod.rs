@@ -22,6 +22,7 @@ use crate::engine::rng::RandomStreams;
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Fault, FaultContext, FaultEvent};
 pub use crash::CrashProfile;
+pub use replay::{ReplayEvent, ReplayKind};
 pub use schedule::FaultSchedule;
 pub use selector::{NodeSet, Target};
 pub use timing::{FaultTiming, StartTimes};
@@ -35,12 +36,18 @@ crate::family! {
     "partition" => partition::Partition,
     "degrade" => degrade::Degrade,
     "clock" => clock_drift::ClockDrift,
+    "replay" => replay::Replay,
 }
 
 impl FaultConfig {
     /// Whether it is a crash, so that all nodes that are up behave as without faults.
     pub fn is_crash(&self) -> bool {
         matches!(self, FaultConfig::Crash(_))
+    }
+
+    /// Whether it replays an event of this kind.
+    pub fn replays(&self, kind: ReplayKind) -> bool {
+        matches!(self, FaultConfig::Replay(replay) if replay.events.iter().any(|event| event.kind == kind))
     }
 
     /// When the fault disturbs living nodes or their messages; `None` for a crash.

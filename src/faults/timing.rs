@@ -265,7 +265,7 @@ pub(super) fn fault_events(
 
 /// The random numbers of a fault.
 impl FaultContext {
-    fn entity(&self, target: FaultTarget) -> u64 {
+    pub(super) fn entity(&self, target: FaultTarget) -> u64 {
         match target {
             FaultTarget::Node(node) => self.fault_index << 32 | self.cluster.random_stream_id(node),
             FaultTarget::Leader | FaultTarget::Network => self.shared_entity(),
@@ -273,7 +273,7 @@ impl FaultContext {
     }
 
     /// The id of the occurrence after `others` earlier ones.
-    fn fault_id(&self, others: usize) -> u64 {
+    pub(super) fn fault_id(&self, others: usize) -> u64 {
         self.fault_index << 32 | others as u64
     }
 
@@ -287,7 +287,7 @@ impl FaultContext {
     }
 
     /// A random number in [0, 1) that decides when an occurrence starts.
-    fn time(&self, entity: u64, occurrence: u64) -> f64 {
+    pub(super) fn time(&self, entity: u64, occurrence: u64) -> f64 {
         self.random(RandomPurpose::FaultTime, entity, occurrence).fraction()
     }
 

@@ -22,9 +22,9 @@ mod why;
 
 use crate::numbers;
 pub use crate::numbers::{format_number, format_seconds, precise_number};
-pub use comparison::page::{ComparisonPageTexts, cases_page, comparison_page};
+pub use comparison::page::{ComparisonPageTexts, comparison_page};
 pub use comparison::{
-    CaseComparison, ComparedScenario, ScenarioCases, comparison_text, write_cases, write_comparison,
+    ComparedScenario, comparison_text, write_comparison,
     write_differences_csv, write_differences_json,
 };
 pub use expectations::{ExpectationResult, check_expectation};

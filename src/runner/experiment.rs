@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::config::{Document, InputFile, InputFiles, printable};
 use crate::engine::ENGINE_REVISION;
-use crate::scenario::Scenario;
+use crate::scenario::{Scenario, use_conditions_file};
 
 /// Everything that the results of an experiment depend on.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -44,12 +44,14 @@ impl Experiment {
         self.options.iter().filter(move |(name, _)| name == option).map(|(_, value)| value.as_str())
     }
 
-    /// A scenario, changed as `--set`, `--seed` and `--replications` say.
+    /// A scenario, changed as its conditions, `--set`, `--seed` and `--replications` say.
     pub fn document(&self, scenario: &ScenarioText) -> Result<Document, String> {
         let sets: Vec<String> = self.values("--set").map(str::to_owned).collect();
         let number = |option| self.values(option).next().and_then(|number| number.parse().ok());
         let mut document = Document::parse(&scenario.name, &scenario.text)?;
-        let replications = number("--replications").and_then(|number| u32::try_from(number).ok());
+if let Some((name, text)) = self.values("--in").zip(self.values("conditions")).next() {
+use_conditions_file(&mut document, name, text)?; }
+let replications = number("--replications").and_then(|number| u32::try_from(number).ok());
         document.apply_arguments(&sets, number("--seed"), replications)?;
         Ok(document)
     }
@@ -69,7 +71,7 @@ impl Experiment {
             !["name", "seed", "replications"].contains(&path)
         };
         self.values("--set").any(is_changed)
-            || ["--sweep", "--where"].iter().any(|name| self.values(name).count() > 0)
+            || ["--in", "--sweep", "--where"].iter().any(|name| self.values(name).count() > 0)
     }
 
     /// Describes the first difference from another experiment, such as `--seed 1 there, 2 here`.

@@ -10,7 +10,7 @@ use crate::engine::simulation::{
 };
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Detector, Topology};
-use crate::faults::plan_all;
+use crate::faults::{ReplayKind, plan_all};
 use crate::metrics::{PossibleEvents, RunRecord};
 use crate::scenario::Scenario;
 use crate::topologies::TopologyVisitor;
@@ -123,12 +123,13 @@ fn with_run(
 /// Converts the result of a replication to the record that is kept.
 fn to_record(scenario: &Scenario, replication: u32, result: RunResult) -> RunRecord {
     let counted_time = scenario.duration - scenario.warmup;
-    let has_fault = |kind| scenario.faults.iter().any(|fault| fault.kind() == kind);
+    let has_fault =
+        |kind, replayed| scenario.faults.iter().any(|fault| fault.kind() == kind || fault.replays(replayed));
     let possible = PossibleEvents {
         relayed_opinions: scenario.topology_properties().relays_opinions,
         dissemination: !scenario.topology_model().has_single_observer,
-        partitions: has_fault("partition"),
-        pauses: has_fault("pause"),
+        partitions: has_fault("partition", ReplayKind::Outage),
+        pauses: has_fault("pause", ReplayKind::Pause),
         one_off_fault: scenario.has_one_off_fault(),
     };
     RunRecord::new(replication, result, counted_time, scenario.cluster().nodes(), possible)

@@ -148,9 +148,13 @@ built_in! {
 }
 
 built_in! {
-    /// Conditions for `hbsim compare --under`.
+    /// Conditions, from the best to the worst.
     CONDITIONS:
-    "conditions/systems",
+    "conditions/quiet",
+    "conditions/rack",
+    "conditions/zone",
+    "conditions/busy",
+    "conditions/wan",
 }
 
 impl BuiltIn {
@@ -228,8 +232,5 @@ mod tests {
         assert_eq!(named("systems").len(), SYSTEMS.len());
         assert_eq!(named("same-crashes").len(), 6);
         assert!(named("sweeps").is_empty() && named("conditions").is_empty() && named("").is_empty());
-        for conditions in CONDITIONS {
-            assert!(!named(conditions.stem()).is_empty(), "{} has a folder of scenarios", conditions.name);
-        }
     }
 }

@@ -2,7 +2,7 @@
 
 pub mod built_in;
 mod cluster_size;
-mod comparison_conditions;
+mod conditions;
 mod expectations;
 #[cfg(test)]
 mod manual_tests;
@@ -32,7 +32,7 @@ use crate::faults::{FaultConfig, FaultReadContext};
 use crate::sweep::Sweep;
 use crate::topologies::{TopologyConfig, TopologyModel};
 pub use cluster_size::cluster_size_setting;
-pub use comparison_conditions::ComparisonConditions;
+pub use conditions::{Conditions, NamedFault, use_conditions, use_conditions_file};
 pub use expectations::{Expectation, ExpectationLimit};
 pub use network::{ChannelConfig, DeliveryConfig, LinkConfig, NetworkConfig};
 use regions::Regions;
@@ -72,7 +72,9 @@ pub struct Scenario {
     pub verdict: VerdictConfig,
     /// The `[network]` table.
     pub network: NetworkConfig,
-    /// The `[[faults]]` tables.
+    /// The conditions. `network` and `faults` already include them.
+    pub conditions: Option<Conditions>,
+    /// The `[[faults]]` tables, followed by the faults of the conditions.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub faults: Vec<FaultConfig>,
     /// The `[[expect]]` tables.
@@ -180,7 +182,8 @@ impl Scenario {
                 <VerdictConfig as FromValue<bool>>::value_type(),
                 none.clone(),
             )
-            .with("network", "Latency and packet loss.", ValueType::Table(NetworkConfig::table), none.clone())
+.with("conditions", "How the network and the processes behave.", Conditions::name_or_table(), none.clone())
+.with("network", "Latency and packet loss.", ValueType::Table(NetworkConfig::table), none.clone())
             .with(
                 "faults",
                 "What goes wrong.",
@@ -230,12 +233,15 @@ impl Scenario {
             duration: keys.as_ref().map_or(Span::LONGEST, |keys| keys.duration),
             loader,
         };
-        let network = table.table_or_defaults("network", |table| {
+let conditions = table.entry("conditions").and_then(|entry| Conditions::read_name_or_table(&entry.value, &table.position("conditions"), &context));
+let delivery = conditions.as_ref().map_or(DeliveryConfig::LOCAL_NETWORK, Conditions::delivery);
+let network = table.table_or_defaults("network", |table| {
             let kind = topology.as_ref().map(TopologyConfig::kind);
-            NetworkConfig::read_for(table, &context, kind.zip(properties.as_ref()))
+            NetworkConfig::read_for(table, &context, kind.zip(properties.as_ref()), &delivery)
         });
-        let faults = table.tables("faults", |table| FaultConfig::read(table, &context));
-        let expectations = table.tables("expect", |table| Expectation::read(table, &()));
+        let mut faults = table.tables("faults", |table| FaultConfig::read(table, &context));
+faults.extend(conditions.iter().flat_map(|conditions| &conditions.faults).map(|named| named.fault.clone()));
+let expectations = table.tables("expect", |table| Expectation::read(table, &()));
         // `[sweep]` is removed before a scenario is read. It is requested here for suggestions.
         table.entry("sweep");
         let ScenarioKeys { name, about, notice, r#try, seed, duration, warmup, replications } = keys?;
@@ -252,21 +258,11 @@ impl Scenario {
             topology: topology?,
             detector: detector?,
             verdict: verdict?,
-            network: network?,
+            network: network?, conditions,
             faults,
             expectations,
             files: Vec::new(),
         })
-    }
-
-    /// Whether the nodes elect a leader. Only the topology needs to be valid.
-    pub fn elects_leader(document: &Document) -> bool {
-        // Errors are ignored here. They are reported when the whole scenario is read.
-        let diagnostics = Diagnostics::default();
-        let topology = read_document(document, "the scenario", &diagnostics, |table| {
-            table.optional_table("topology", |table| TopologyConfig::read_for(table, None, &[]))
-        });
-        topology.is_some_and(|topology| topology.properties(topology.cluster(1)).elects_leader)
     }
 
     /// All nodes: members, monitors and coordinators.
@@ -307,7 +303,7 @@ impl Scenario {
 
     /// The scenario as TOML with all defaults. Reading it again gives the same scenario.
     pub fn to_resolved_toml(&self) -> Result<String, toml::ser::Error> {
-        toml::to_string(self)
+        toml::to_string(&Scenario { faults: self.own_faults().to_vec(), ..self.clone() })
     }
 }
 

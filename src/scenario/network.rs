@@ -87,13 +87,12 @@ impl NetworkConfig {
         NetworkConfig::declaration().with_part(DeliveryConfig::declaration())
     }
 
-    /// Reads the `[network]` table.
+    /// Reads the `[network]` table. `default` has the values of missing keys.
     pub(super) fn read_for(
         table: &mut TableReader<'_>,
         nodes: &FaultReadContext<'_>,
-        topology: Option<(&str, &Properties)>,
+        topology: Option<(&str, &Properties)>, default: &DeliveryConfig,
     ) -> Option<NetworkConfig> {
-        let default = &DeliveryConfig::LOCAL_NETWORK;
         let context = NetworkReadContext { nodes, topology, default, default_is_valid: true };
         let delivery = DeliveryConfig::read(table, &context);
         let (default, default_is_valid) = (delivery.as_ref().unwrap_or(default), delivery.is_some());

@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::{ComparisonConditions, Scenario};
-use crate::config::Document;
+use super::{Conditions, Scenario};
+use crate::config::{Document, Table};
 use crate::config::schema::{
     allowed_keys, definitions, duration_pattern, has_kind, reference, required_keys,
 };
@@ -37,10 +37,11 @@ pub fn scenario_schema() -> String {
 
 /// The schema of a conditions file, as JSON.
 pub fn conditions_schema() -> String {
-    let declaration = ComparisonConditions::declaration();
+    let declaration = Conditions::declaration();
     let mut schema = allowed_keys(&declaration);
     schema["required"] = required_keys(&declaration)["required"].take();
-    with_header(schema, "conditions", "Conditions for hbsim compare")
+schema["definitions"] = Value::Object(definitions(&declaration));
+with_header(schema, "conditions", "hbsim conditions")
 }
 
 fn with_header(mut schema: Value, id: &str, title: &str) -> String {

@@ -1,4 +1,4 @@
-//! Named cases: several settings under one name. Sweeps and conditions files can have them.
+//! Named cases: several settings under one name.
 
 use std::collections::BTreeSet;
 
@@ -10,50 +10,24 @@ use crate::config::{
 
 /// A name and its settings.
 #[derive(Clone, Debug)]
-pub(crate) struct NamedCase {
-    pub(crate) name: String,
+pub(super) struct NamedCase {
+    pub(super) name: String,
     /// Where the name comes from.
-    pub(crate) key: SourceLocation,
-    pub(crate) settings: Vec<PathSetting>,
+    pub(super) key: SourceLocation,
+    pub(super) settings: Vec<PathSetting>,
 }
 
 /// A value and the path at which it is set.
 #[derive(Clone, Debug)]
-pub(crate) struct PathSetting {
-    pub(crate) steps: Vec<String>,
+pub(super) struct PathSetting {
+    pub(super) steps: Vec<String>,
     /// Where the path comes from.
-    pub(crate) key: SourceLocation,
-    pub(crate) value: Value,
+    pub(super) key: SourceLocation,
+    pub(super) value: Value,
 }
 
-/// The kind of file that contains the cases.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum CaseSource {
-    Sweep,
-    Conditions,
-}
-
-impl CaseSource {
-    /// Help for invalid cases.
-    pub(crate) fn example(self) -> &'static str {
-        match self {
-            CaseSource::Sweep => {
-                "write [sweep.cases.NAME] and below it the values of the case: \"network.loss\" = 0.1"
-            }
-            CaseSource::Conditions => {
-                "write [cases.NAME] and below it the values of the case: \"network.loss\" = 0.1"
-            }
-        }
-    }
-
-    /// The error if a case contains `sweep`.
-    fn no_sweep_reason(self) -> &'static str {
-        match self {
-            CaseSource::Sweep => "a sweep cannot sweep itself",
-            CaseSource::Conditions => "conditions cannot contain a sweep",
-        }
-    }
-}
+/// Help for invalid cases.
+const EXAMPLE: &str = "write [sweep.cases.NAME] and below it the values of the case: \"network.loss\" = 0.1";
 
 /// Reads the `cases` of a sweep.
 pub(super) fn read_sweep_cases(
@@ -61,7 +35,7 @@ pub(super) fn read_sweep_cases(
     document: &Document,
     diagnostics: &Diagnostics,
 ) -> Vec<NamedCase> {
-    let cases = read_cases(entry, CaseSource::Sweep, diagnostics);
+    let cases = read_cases(entry, diagnostics);
     if let Some((first, others)) = cases.split_first() {
         let in_all = |steps: &[String]| others.iter().all(|case| case.sets(steps));
         report_useless_arguments(
@@ -74,12 +48,11 @@ pub(super) fn read_sweep_cases(
 }
 
 /// Reads `cases`, a table with one table for each case, in the order of the file.
-pub(crate) fn read_cases(
+fn read_cases(
     entry: &TableEntry,
-    source: CaseSource,
     diagnostics: &Diagnostics,
 ) -> Vec<NamedCase> {
-    let example = || Some(source.example().to_owned());
+    let example = || Some(EXAMPLE.to_owned());
     let ValueKind::Table(entries) = &entry.value.kind else {
         let reason = format!("`cases` must be a table of named cases, found {}", entry.value.kind.describe());
         diagnostics.add(&entry.key, reason, example());
@@ -94,14 +67,13 @@ pub(crate) fn read_cases(
         SourceLocation::File { start, .. } => (0, start),
         _ => (1, 0),
     });
-    let read = |(name, entry): (&String, &TableEntry)| read_case(name, entry, source, diagnostics);
+    let read = |(name, entry): (&String, &TableEntry)| read_case(name, entry, diagnostics);
     named.into_iter().filter_map(read).collect()
 }
 
 fn read_case(
     name: &str,
     entry: &TableEntry,
-    source: CaseSource,
     diagnostics: &Diagnostics,
 ) -> Option<NamedCase> {
     if name.trim().is_empty() || name.contains(char::is_control) {
@@ -110,24 +82,23 @@ fn read_case(
         return None;
     }
     let what = format!("the case `{}`", printable(name));
-    let settings = read_settings(entry, &what, source, diagnostics)?;
+    let settings = read_settings(entry, &what, diagnostics)?;
     Some(NamedCase { name: name.to_owned(), key: entry.key.clone(), settings })
 }
 
 /// Reads a table from paths to values. `what` names it in error messages.
-pub(crate) fn read_settings(
+fn read_settings(
     entry: &TableEntry,
     what: &str,
-    source: CaseSource,
     diagnostics: &Diagnostics,
 ) -> Option<Vec<PathSetting>> {
     let ValueKind::Table(entries) = &entry.value.kind else {
         let reason = format!("{what} must be a table, found {}", entry.value.kind.describe());
-        diagnostics.add(&entry.key, reason, Some(source.example().to_owned()));
+        diagnostics.add(&entry.key, reason, Some(EXAMPLE.to_owned()));
         return None;
     };
     let mut settings = Vec::new();
-    collect_settings(entries, &[], source, &mut settings, diagnostics);
+    collect_settings(entries, &[], &mut settings, diagnostics);
     report_duplicates(&settings, &format!("in {what}"), diagnostics);
     Some(settings)
 }
@@ -136,7 +107,6 @@ pub(crate) fn read_settings(
 fn collect_settings<'a>(
     entries: impl IntoIterator<Item = (&'a String, &'a TableEntry)>,
     prefix: &[String],
-    source: CaseSource,
     settings: &mut Vec<PathSetting>,
     diagnostics: &Diagnostics,
 ) {
@@ -146,10 +116,10 @@ fn collect_settings<'a>(
             (Err(reason), _) => diagnostics.add(&entry.key, reason, None),
             (Ok(steps), _) if steps[0] == "sweep" => {
                 let help = "name a key of the scenario, such as network.loss";
-                diagnostics.add(&entry.key, source.no_sweep_reason(), Some(help.to_owned()));
+                diagnostics.add(&entry.key, "a sweep cannot sweep itself", Some(help.to_owned()));
             }
             (Ok(steps), ValueKind::Table(inner)) if !entry.value.is_inline_table() => {
-                collect_settings(inner, &steps, source, settings, diagnostics);
+                collect_settings(inner, &steps, settings, diagnostics);
             }
             (Ok(steps), _) => {
                 settings.push(PathSetting { steps, key: entry.key.clone(), value: entry.value.clone() });
@@ -226,7 +196,7 @@ pub(super) fn select_cases(
     diagnostics: &Diagnostics,
 ) -> Vec<NamedCase> {
     if cases.is_empty() {
-        diagnostics.add(key, "this sweep has no cases", Some(CaseSource::Sweep.example().to_owned()));
+        diagnostics.add(key, "this sweep has no cases", Some(EXAMPLE.to_owned()));
         return cases;
     }
     let names = match &value.kind {

@@ -6,7 +6,7 @@
 
 mod arguments;
 mod axis;
-pub(crate) mod cases;
+mod cases;
 mod cells;
 mod filter;
 mod ranges;

@@ -165,22 +165,9 @@ fn report_of_a_comparison_or_of_several_results_folders() {
 
 #[test]
 fn report_of_a_comparison_under_conditions() {
-    let (folder, file) = folder_with_scenario("reports-under");
-    let conditions = folder.join("conditions.toml");
-    let text = "about = 'Two cases.'\n[set]\nreplications = 3\n[set_if_elected]\nseed = 7\n[cases.quiet]\n\
-                [cases.lossy]\n'network.loss' = 0.3\n";
-    fs::write(&conditions, text).expect("the file can be written");
-    let compare = ["compare", utf8(&file), "leader-tight", "--under", utf8(&conditions)];
-    let page = report_of(&folder, &compare);
-    assert_in_order(
-        &page,
-        &[
-            "2 scenarios under the same conditions",
-            "Two cases.",
-            "quiet, lossy",
-            "False positives in each case",
-        ],
-    );
+let (folder, file) = folder_with_scenario("reports-conditions");
+let compare = ["compare", utf8(&file), "leader-tight", "--replications", "3", "--in", "zone"];
+report_of(&folder, &compare);
     // The results can be replaced, but not if a file of the user is among them.
     report_of(&folder, &compare);
     let (out, mine) = (folder.join("out"), folder.join("out/mine.txt"));

@@ -6,11 +6,9 @@ use clap::Args;
 
 use super::{ExperimentOptions, Overrides, ScenarioSource, command_line};
 use crate::cli::error::CliError;
-use crate::config::{Document, closest_match, printable};
+use crate::config::printable;
 use crate::files::ResultsFolder;
-use crate::scenario::ComparisonConditions;
 use crate::scenario::built_in;
-use crate::scenario::built_in::BuiltIn;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct CompareArguments {
@@ -19,9 +17,6 @@ pub(in crate::cli) struct CompareArguments {
     scenarios: Vec<String>,
     #[command(flatten)]
     overrides: Overrides,
-    /// Compare all scenarios under the same conditions, case by case in one table: a file, or built-in conditions [default: systems for the group `systems`]
-    #[arg(long, value_name = "CONDITIONS")]
-    under: Option<String>,
     #[command(flatten)]
     pub(in crate::cli) options: ExperimentOptions,
     /// With --format csv or json: print the differences from the first scenario instead of the measures
@@ -42,25 +37,7 @@ impl CompareArguments {
     pub(in crate::cli) fn command(&self) -> String {
         let words: Vec<&str> =
             ["hbsim", "compare"].into_iter().chain(self.scenarios.iter().map(String::as_str)).collect();
-        let under = self.under.iter().map(|under| ("--under".to_owned(), under.clone()));
-        command_line(&words, &self.overrides.options().into_iter().chain(under).collect::<Vec<_>>())
-    }
-
-    /// The conditions: those named by `--under`, or those that belong to a built-in group of scenarios.
-    pub(in crate::cli) fn conditions(&self) -> Result<Option<ComparisonConditions>, CliError> {
-        let is_built_in = |name: &&String| !Path::new(name).is_dir() && !Path::new(name).is_file();
-        let of_group =
-            || self.scenarios.iter().filter(is_built_in).find_map(|name| find_conditions_of_group(name));
-        let (name, text) = match &self.under {
-            Some(name) => (name.as_str(), text_of_conditions(name)?),
-            None => match of_group() {
-                Some(built_in) => (built_in.name, built_in.text.to_owned()),
-                None => return Ok(None),
-            },
-        };
-        let document = Document::parse(name, &text).map_err(CliError::InvalidInput)?;
-        ComparisonConditions::read(&document).map(Some).map_err(CliError::InvalidInput)
-    }
+command_line(&words, &self.overrides.options()) }
 
     /// All inputs. Folders and groups are replaced by their scenarios.
     pub(in crate::cli) fn inputs(&self) -> Result<Vec<ComparisonInput>, CliError> {
@@ -92,39 +69,10 @@ impl CompareArguments {
         }
         let results = printable(results);
         Err(CliError::InvalidInput(format!(
-            "error: --set, --nodes, --seed and --replications cannot change the results in {results}\n  = to simulate \
+            "error: options such as --set and --in cannot change the results in {results}\n  = to simulate \
              the scenario again, use {results}/scenario.toml"
         )))
     }
-}
-
-/// The conditions that belong to a built-in group of scenarios.
-fn find_conditions_of_group(name: &str) -> Option<&'static BuiltIn> {
-    let folder = name.trim_end_matches('/');
-    let conditions = built_in::find_conditions(folder).filter(|conditions| conditions.stem() == folder);
-    conditions.filter(|_| built_in::scenarios_in(folder).next().is_some())
-}
-
-/// The text of built-in conditions, or of a conditions file.
-fn text_of_conditions(name: &str) -> Result<String, CliError> {
-    let path = Path::new(name);
-    if let Some(built_in) = built_in::find_conditions(name).filter(|_| !path.is_file()) {
-        return Ok(built_in.text.to_owned());
-    }
-    if name != "-" && !path.exists() {
-        let names = || built_in::CONDITIONS.iter().map(BuiltIn::stem);
-        let help = match closest_match(name, names()) {
-            Some(meant) => format!("did you mean {meant}?"),
-            None => {
-                format!("use a file, or built-in conditions: {}", names().collect::<Vec<_>>().join(", "))
-            }
-        };
-        return Err(CliError::InvalidInput(format!(
-            "error: there are no conditions {}\n  = {help}",
-            printable(name)
-        )));
-    }
-    ScenarioSource { scenario: name.to_owned(), overrides: Overrides::default() }.text()
 }
 
 /// The scenarios in a folder or in a built-in group; `None` for a single scenario.

@@ -26,16 +26,17 @@ pub(super) struct LinkQuality {
     delivery_rate: f64,
     /// How many times longer messages travel.
     latency_factor: f64,
+    added_latency: Span,
 }
 
 impl LinkQuality {
-    const UNCHANGED: LinkQuality = LinkQuality { delivery_rate: 1.0, latency_factor: 1.0 };
+    const UNCHANGED: LinkQuality = LinkQuality { delivery_rate: 1.0, latency_factor: 1.0, added_latency: Span::ZERO };
 
     /// Losses are independent, latency factors multiply.
     fn combine(self, other: LinkQuality) -> LinkQuality {
         LinkQuality {
             delivery_rate: self.delivery_rate * other.delivery_rate,
-            latency_factor: self.latency_factor * other.latency_factor,
+            latency_factor: self.latency_factor * other.latency_factor, added_latency: (self.added_latency + other.added_latency).min(Span::LONGEST),
         }
     }
 
@@ -46,13 +47,13 @@ impl LinkQuality {
 
     /// The latency of a message that would normally take `base`.
     pub(super) fn latency(self, base: Span) -> Span {
-        if self.latency_factor == 1.0 { base } else { base.scaled(self.latency_factor) }
+        let scaled = if self.latency_factor == 1.0 { base } else { base.scaled(self.latency_factor) }; scaled + self.added_latency
     }
 }
 
 impl Degradation {
     fn link_quality(&self) -> LinkQuality {
-        LinkQuality { delivery_rate: 1.0 - self.loss, latency_factor: self.latency_factor }
+        LinkQuality { delivery_rate: 1.0 - self.loss, latency_factor: self.latency_factor, added_latency: self.added_latency }
     }
 
     /// Whether the degradation names this link.
@@ -125,7 +126,7 @@ mod tests {
     use super::*;
 
     fn degradation(links: DegradedLinks, loss: f64, latency_factor: f64) -> Arc<Degradation> {
-        Arc::new(Degradation { links, loss, latency_factor })
+        Arc::new(Degradation { links, loss, latency_factor, added_latency: Span::ZERO })
     }
 
     fn only(node: u32) -> Vec<Range<u32>> {
@@ -166,7 +167,7 @@ mod tests {
 
     #[test]
     fn degradation_adds_to_the_loss_and_latency_of_the_link() {
-        let quality = LinkQuality { delivery_rate: 0.5, latency_factor: 2.5 };
+        let quality = LinkQuality { delivery_rate: 0.5, latency_factor: 2.5, ..LinkQuality::UNCHANGED };
         assert_eq!(quality.loss(0.5), 0.75);
         assert_eq!(quality.latency(Span::from_millis(10)), Span::from_millis(25));
         assert_eq!(quality.latency(Span::LONGEST), Span::LONGEST, "latency is limited to the longest span");

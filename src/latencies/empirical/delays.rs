@@ -4,15 +4,6 @@ use super::Unit;
 use crate::config::FileError;
 use crate::engine::time::{ParseSpanError, Span};
 
-/// The content of a file.
-#[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct MeasuredDelays {
-    /// In the order of the file.
-    pub(super) values: Vec<Span>,
-    /// How many values the file only gives as below a millisecond.
-    pub(super) below_millisecond: usize,
-}
-
 /// What is wrong with a file, and how to fix it.
 #[derive(Debug)]
 pub(super) struct DelayFileError {

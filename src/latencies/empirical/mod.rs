@@ -4,11 +4,9 @@
 //! needs far more values than the rarity of the events of interest. The order of the values, such as bursts,
 //! is lost.
 //!
-//! The format of the file is never guessed. If a line is wrong, the file is refused.
+//! The format of the file is never guessed. If a line of a list or table is wrong, the file is refused.
 
 mod delays;
-mod jvm_gc;
-mod ping;
 mod rows;
 #[cfg(test)]
 mod tests;
@@ -26,7 +24,8 @@ use crate::config::{
 };
 use crate::engine::rng::Random;
 use crate::engine::time::Span;
-use delays::{DelayFileError, MeasuredDelays};
+use crate::logs::{PauseLog, PingLog};
+use delays::DelayFileError;
 
 crate::table! {
     /// Measured values from a file. Each value is equally likely.
@@ -44,9 +43,6 @@ crate::table! {
         /// The values in ascending order; at least one.
         #[serde(skip)]
         delays: Arc<[Span]> => Arc::default(),
-        /// How many values the file only gives as below a millisecond.
-        #[serde(skip)]
-        below_millisecond: usize => 0,
     }
     check Empirical::load;
 }
@@ -63,7 +59,7 @@ enum Format {
     Tsv,
     /// The output of `ping`.
     Ping,
-    /// A unified log of a Java virtual machine.
+    /// A log of a Java virtual machine.
     JvmGc,
 }
 
@@ -105,7 +101,7 @@ impl Empirical {
         let text = loader.load(&self.file).map_err(DelayFileError::from);
         let read =
             |text: Arc<str>| self.format.read_values(&self.file, &text, self.column.as_ref(), self.unit);
-        let MeasuredDelays { mut values, below_millisecond } = match text.and_then(read) {
+        let mut values = match text.and_then(read) {
             Ok(delays) => delays,
             Err(DelayFileError { key, reason, help }) => return table.report(key, reason, help),
         };
@@ -116,7 +112,7 @@ impl Empirical {
             values.iter_mut().for_each(|value| *value = Span::from_nanos(value.nanos() / 2));
         }
         values.sort_unstable();
-        (self.delays, self.below_millisecond) = (values.into(), below_millisecond);
+        self.delays = values.into();
     }
 
     fn check_keys(&self, table: &TableReader<'_>) {
@@ -160,30 +156,16 @@ impl Format {
         text: &str,
         column: Option<&Column>,
         unit: Option<Unit>,
-    ) -> Result<MeasuredDelays, DelayFileError> {
+    ) -> Result<Vec<Span>, DelayFileError> {
         let text = text.trim_start_matches('\u{feff}');
         let delays = match (self, column) {
             (Format::Csv, Some(column)) => rows::read_column(file, text, b',', column, unit),
             (Format::Tsv, Some(column)) => rows::read_column(file, text, b'\t', column, unit),
-            (Format::Ping, _) => ping::round_trips(file, text),
-            (Format::JvmGc, _) => jvm_gc::pauses(file, text),
-            _ => rows::read_lines(file, text, unit),
-        }?;
-        if !delays.values.is_empty() {
-            return Ok(delays);
-        }
-        let (what, help) = match self {
-            Format::Lines => ("delays", "write one delay per line, such as 12.3ms"),
-            Format::Csv | Format::Tsv => ("rows", "write one row per delay"),
-            Format::Ping => (
-                "replies of a ping",
-                "expected lines such as: 64 bytes from 192.0.2.1: icmp_seq=1 ttl=57 time=12.3 ms",
-            ),
-            Format::JvmGc => (
-                "pauses",
-                "expected lines of -Xlog:gc (Java 9 or later), such as: [1.2s][info][gc] GC(0) Pause Full 3.4ms",
-            ),
-        };
+(Format::Ping, _) => Ok(PingLog::read(file, text)?.round_trips().map(Span::from_seconds).collect()),
+(Format::JvmGc, _) => Ok(PauseLog::read(file, text)?.entries.iter().map(|pause| Span::from_seconds(pause.length)).collect()),
+_ => rows::read_lines(file, text, unit), }?;
+if !delays.is_empty() { return Ok(delays); }
+let (what, help) = match column { None => ("delays", "write one delay per line, such as 12.3ms"), Some(_) => ("rows", "write one row per delay"), };
         Err(DelayFileError::file(format!("{} holds no {what}", file.escape_debug()), help))
     }
 }
@@ -251,10 +233,5 @@ impl fmt::Display for Empirical {
             Some(Column::Numbered(number)) => write!(f, "column {number} of ")?,
             None => {}
         }
-        write!(f, "{}", self.file.escape_debug())?;
-        if self.below_millisecond > 0 {
-            write!(f, " ({} below 1ms, taken as 500us)", self.below_millisecond)?;
-        }
-        Ok(())
-    }
-}
+        write!(f, "{}", self.file.escape_debug())
+}}

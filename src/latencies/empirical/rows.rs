@@ -3,7 +3,8 @@
 
 use csv::{ReaderBuilder, StringRecord, Trim};
 
-use super::delays::{DelayFileError, MeasuredDelays, parse_delay, quoted};
+use super::delays::{DelayFileError, parse_delay, quoted};
+use crate::engine::time::Span;
 use super::{Column, Unit};
 use crate::config::closest_match;
 
@@ -12,8 +13,8 @@ pub(super) fn read_lines(
     file: &str,
     text: &str,
     unit: Option<Unit>,
-) -> Result<MeasuredDelays, DelayFileError> {
-    let mut delays = MeasuredDelays::default();
+) -> Result<Vec<Span>, DelayFileError> {
+    let mut delays = Vec::new();
     for (index, line) in text.lines().enumerate() {
         let line = line.trim();
         if line.is_empty() || line.starts_with('#') {
@@ -21,7 +22,7 @@ pub(super) fn read_lines(
         }
         let value = parse_delay(line, unit, "line")
             .map_err(|(reason, help)| DelayFileError::line(file, index + 1, &reason, help))?;
-        delays.values.push(value);
+        delays.push(value);
     }
     Ok(delays)
 }
@@ -33,7 +34,7 @@ pub(super) fn read_column(
     separator: u8,
     column: &Column,
     unit: Option<Unit>,
-) -> Result<MeasuredDelays, DelayFileError> {
+) -> Result<Vec<Span>, DelayFileError> {
     let mut rows = ReaderBuilder::new()
         .delimiter(separator)
         .has_headers(false)
@@ -41,7 +42,7 @@ pub(super) fn read_column(
         .comment(Some(b'#'))
         .trim(Trim::All)
         .from_reader(text.as_bytes());
-    let mut delays = MeasuredDelays::default();
+    let mut delays = Vec::new();
     let mut position = match column {
         Column::Numbered(number) => Some(*number as usize - 1),
         Column::Named(_) => None,
@@ -58,9 +59,9 @@ pub(super) fn read_column(
         };
         let cell = cell_of(&row, position).and_then(|cell| parse_delay(cell, unit, "cell"));
         match cell {
-            Ok(value) => delays.values.push(value),
+            Ok(value) => delays.push(value),
             Err((reason, help)) => {
-                let is_first = delays.values.is_empty();
+                let is_first = delays.is_empty();
                 let help = if is_first && matches!(column, Column::Numbered(_)) && row.get(position).is_some()
                 {
                     "if this line is a heading, write the name of the column: column = \"…\"".to_owned()

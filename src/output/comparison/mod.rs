@@ -1,15 +1,12 @@
-//! Compares several scenarios with the first one, or all of them under several conditions.
+//! Compares several scenarios with the first one.
 
-mod cases;
 pub(super) mod files;
 pub(super) mod page;
 mod rows;
 mod sentences;
 mod table;
 
-pub(super) use cases::COLUMN_EXPLANATIONS;
-pub use cases::{CaseComparison, ScenarioCases};
-pub use files::{write_cases, write_comparison};
+pub use files::{write_comparison};
 pub use rows::{write_differences_csv, write_differences_json};
 pub(super) use sentences::DifferenceSentences;
 

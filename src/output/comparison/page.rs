@@ -1,21 +1,18 @@
 //! The report page of a comparison, with or without common conditions.
 
-mod cases;
 mod differences;
 mod side_by_side;
 
 use crate::numbers::{format_number, format_seconds};
 use crate::output::charts::{format_estimate, is_bound, section, table, version};
 use crate::output::comparison::COLUMN_EXPLANATIONS;
-use crate::output::{CaseComparison, ComparedScenario};
+use crate::output::{ComparedScenario};
 use crate::output::{Page, Section};
 
 /// Texts of the page that do not come from the results.
 pub struct ComparisonPageTexts {
     /// The command that repeats the comparison.
     pub command: String,
-    /// The name and the description of the common conditions, if there are any.
-    pub conditions: Option<[String; 2]>,
 }
 
 /// The axis label of the rate of false positives.
@@ -44,34 +41,6 @@ pub fn comparison_page(compared: &[ComparedScenario], texts: ComparisonPageTexts
     Page { title, subtitle, headline: headline(&all), facts, sections, footer: foot }
 }
 
-/// The page that compares scenarios under the same conditions, case by case.
-pub fn cases_page(cases: &CaseComparison<'_>, texts: ComparisonPageTexts) -> Page {
-    let [name, about] = texts.conditions.unwrap_or_default();
-    let of_case = |number: usize| -> Vec<&ComparedScenario> {
-        cases.scenarios.iter().filter_map(|scenario_cases| scenario_cases.cases.get(number)).collect()
-    };
-    let first_case_results = of_case(0);
-    let first = cases.names.first().copied().unwrap_or_default();
-    let mut sections =
-        vec![side_by_side::side_by_side(&first_case_results, first), cases::false_positives(cases)];
-    for (number, case) in cases.names.iter().enumerate() {
-        sections.extend(side_by_side::scatter(&of_case(number), case));
-    }
-    sections.push(cases::measures_table(cases));
-    let mut facts = vec![
-        ("Conditions".to_owned(), name),
-        ("Scenarios".to_owned(), format_number(cases.scenarios.len() as f64)),
-        ("Cases".to_owned(), cases.names.join(", ")),
-        ("Crashes".to_owned(), cases.crashes()),
-    ];
-    facts.extend(runs_fact(&cases.all().collect::<Vec<_>>()));
-    let title =
-        format!("{} scenarios under the same conditions", format_number(cases.scenarios.len() as f64));
-    let mut digest = crate::engine::digest::Digest::default();
-    cases.all().for_each(|one| digest.add_digest(one.summary.digest));
-    let foot = vec![texts.command, format!("digest {digest}"), version()];
-    Page { title, subtitle: about, headline: headline(&first_case_results), facts, sections, footer: foot }
-}
 
 /// The subtitle lists the scenarios only up to this number.
 const MAX_NAMES: usize = 12;

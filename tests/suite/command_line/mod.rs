@@ -1,7 +1,6 @@
 //! The commands and options of `hbsim`.
 
 mod compare;
-mod compare_under;
 mod exit_codes;
 mod explain;
 mod other_commands;

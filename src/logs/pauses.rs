@@ -1,0 +1,52 @@
+//! The pauses of a process.
+
+use super::{Log, LogEvent, Position, file_error, jvm, prometheus};
+use crate::config::FileError;
+use crate::faults::ReplayKind;
+use crate::numbers::short_duration;
+
+/// At least one pause.
+pub type PauseLog = Log<Pause>;
+
+/// One pause.
+#[derive(Clone, Debug)]
+pub struct Pause {
+    /// When it started.
+    pub start: Position,
+    /// How long it lasted.
+    pub length: f64,
+    /// What the log calls it: `Pause Full`, `ThreadDump`.
+    pub cause: String,
+}
+
+impl PauseLog {
+    /// Reads the log of a Java virtual machine, or the result of a Prometheus range query.
+    pub fn read(file: &str, text: &str) -> Result<PauseLog, FileError> {
+        let log = if prometheus::is_result(text) { prometheus::pauses(file, text)? } else { jvm::read(file, text) };
+        if log.entries.is_empty() {
+            let help = "start Java with -Xlog:gc,safepoint:file=gc.log:time, or Java 8 with -Xloggc:gc.log";
+            return Err(file_error(file, "holds no pauses", help));
+        }
+        Ok(log)
+    }
+
+    /// The `limit` longest pauses, the longest one first.
+    pub(super) fn longest(&self, limit: usize) -> Vec<LogEvent> {
+        let mut pauses: Vec<&Pause> = self.entries.iter().collect();
+        pauses.sort_by(|a, b| b.length.total_cmp(&a.length));
+        let event = |pause: &Pause| self.event(ReplayKind::Pause, pause.start, pause.length, &pause.cause);
+        pauses.into_iter().take(limit).map(event).collect()
+    }
+
+    /// What the log contains, in a few sentences.
+    pub(super) fn summary(&self) -> String {
+        let (count, longest) = (self.entries.len(), &self.longest(1)[0]);
+        format!(
+            "{count} pause{} in {}. Longest pause: {} {}.",
+            if count == 1 { "" } else { "s" },
+            short_duration(self.duration),
+            short_duration(longest.length),
+            longest.source
+        )
+    }
+}

@@ -1,0 +1,147 @@
+//! What pings say about a network: latency, single losses, outages and slow replies.
+
+use super::{Log, LogEvent, Position, file_error, median, ping, prometheus, sorted};
+use crate::config::FileError;
+use crate::faults::ReplayKind;
+use crate::numbers::{counted, short_duration};
+
+/// A reply is slow if it takes this much longer than the median.
+const SLOW_SECONDS: f64 = 0.05;
+
+/// A lossy period has at least this many separate losses, at most this far apart.
+const LOSSES_OF_A_PERIOD: usize = 6;
+const MAX_SECONDS_BETWEEN_LOSSES: f64 = 60.0;
+
+/// The packet loss in one direction. A ping travels both ways.
+pub(super) fn one_way_loss(lost: usize, replies: usize) -> f64 {
+    1.0 - libm::sqrt(replies as f64 / (lost + replies) as f64)
+}
+
+/// Pings, of which at least one has a reply.
+pub type PingLog = Log<Ping>;
+
+/// One ping.
+#[derive(Clone, Copy, Debug)]
+pub struct Ping {
+    /// When it was sent.
+    pub sent: Position,
+    /// The time until the next ping.
+    pub interval: f64,
+    /// `None` if it was lost.
+    pub round_trip: Option<f64>,
+}
+
+impl PingLog {
+    /// Reads the output of `ping`, or the result of a Prometheus range query.
+    pub fn read(file: &str, text: &str) -> Result<PingLog, FileError> {
+        let log = if prometheus::is_result(text) { prometheus::pings(file, text)? } else { ping::read(file, text) };
+        if log.round_trips().next().is_none() {
+            let help = "expected lines such as: 64 bytes from 192.0.2.1: icmp_seq=1 ttl=57 time=12.3 ms";
+            return Err(file_error(file, "holds no replies of a ping", help));
+        }
+        Ok(log)
+    }
+
+    /// The times of all replies.
+    pub fn round_trips(&self) -> impl Iterator<Item = f64> {
+        self.entries.iter().filter_map(|ping| ping.round_trip)
+    }
+
+    /// The median time of the replies.
+    pub fn usual_round_trip(&self) -> f64 {
+        median(self.round_trips()).unwrap_or_default()
+    }
+
+    /// The usual time between two pings.
+    pub fn interval(&self) -> f64 {
+        // The median is zero if the time stamps are coarser than the interval.
+        let median = median(self.entries.iter().map(|ping| ping.interval)).filter(|median| *median > 0.005);
+        median.unwrap_or(self.duration / self.entries.len() as f64)
+    }
+
+    /// The groups of pings that were lost in a row.
+    pub(super) fn losses(&self) -> impl Iterator<Item = &[Ping]> {
+        let groups = self.entries.chunk_by(|a, b| a.round_trip.is_none() == b.round_trip.is_none());
+        groups.filter(|group| group[0].round_trip.is_none())
+    }
+
+    /// Pings that were lost in a row, as an outage from the first of them until the next ping with a reply.
+    pub(super) fn outage(&self, lost: &[Ping]) -> LogEvent {
+        let length = lost.iter().map(|ping| ping.interval).sum();
+        self.event(ReplayKind::Outage, lost[0].sent, length, &counted(lost.len() as f64, "lost ping"))
+    }
+
+    /// The `limit` longest outages, and the number of all other lost pings.
+    pub(super) fn outages(&self, limit: usize) -> (Vec<LogEvent>, usize) {
+        let mut losses: Vec<&[Ping]> = self.losses().collect();
+        losses.sort_by_key(|lost| std::cmp::Reverse(lost.len()));
+        let (outages, others) = losses.split_at(losses.partition_point(|lost| lost.len() > 1).min(limit));
+        let interval = self.interval();
+        let event = |lost: &&[Ping]| {
+            // An outage may have begun right after the last reply. Several of about the same length show how long they are.
+            let similar = outages.iter().filter(|other| other.len().abs_diff(lost.len()) <= 1);
+            let margin = if similar.take(2).count() > 1 { 0.0 } else { interval };
+            let outage = self.outage(lost);
+            LogEvent { start: outage.start.plus(-margin), length: outage.length + margin, ..outage }
+        };
+        (outages.iter().map(event).collect(), others.iter().map(|lost| lost.len()).sum())
+    }
+
+    /// The periods in which losses are ten times as frequent as on average, each with the number of its single losses.
+    /// The average would hide that these often coincide.
+    pub(super) fn lossy_periods(&self) -> Vec<(LogEvent, usize)> {
+        let (losses, interval) = (self.losses().collect::<Vec<_>>(), self.interval());
+        let max_distance = (self.duration / losses.len() as f64 / 10.0).min(MAX_SECONDS_BETWEEN_LOSSES);
+        let event = |period: &[&[Ping]]| {
+            let start = period[0][0].sent;
+            let length = period[period.len() - 1][0].sent.at - start.at + interval;
+            // Each group of losses counts once, because the rest of it is an outage.
+            let replies = ((length / interval) as usize).saturating_sub(period.len()).max(period.len());
+            let event = self.event(ReplayKind::Loss, start, length, &format!("{} losses", period.len()));
+            let single_losses = period.iter().filter(|lost| lost.len() == 1).count();
+            (LogEvent { loss: Some(one_way_loss(period.len(), replies)), ..event }, single_losses)
+        };
+        let periods = losses.chunk_by(|a, b| b[0].sent.at - a[0].sent.at < max_distance);
+        periods.filter(|period| period.len() >= LOSSES_OF_A_PERIOD).map(event).collect()
+    }
+
+    /// At most `limit` slow replies, and the latencies of all other replies in ascending order.
+    pub(super) fn slow_replies(&self, limit: usize) -> (Vec<LogEvent>, Vec<f64>) {
+        let (usual, interval, mut times) = (self.usual_round_trip(), self.interval(), sorted(self.round_trips()));
+        let threshold = times[(times.len() - 1).saturating_sub(limit)].max(usual + SLOW_SECONDS);
+        let event = |ping: &Ping| {
+            let time = ping.round_trip.filter(|time| *time > threshold)?;
+            let cause = format!("reply after {}", short_duration(time));
+            Some(LogEvent { delay: Some(time - usual), ..self.event(ReplayKind::Delay, ping.sent, interval, &cause) })
+        };
+        times.retain(|time| *time <= threshold);
+        // An unusual delay may all be in one direction.
+        let is_usual = |time: f64| time <= usual + usual.min(SLOW_SECONDS);
+        let latency = |time: f64| if is_usual(time) { time / 2.0 } else { time - usual / 2.0 };
+        (self.entries.iter().filter_map(event).collect(), times.into_iter().map(latency).collect())
+    }
+
+    /// What the log contains, in a few sentences.
+    pub(super) fn summary(&self) -> String {
+        let lost: usize = self.losses().map(<[Ping]>::len).sum();
+        let outages = self.losses().filter(|lost| lost.len() > 1).count();
+        let losses = match self.outages(2).0.first() {
+            None if lost == 0 => "None was lost.".to_owned(),
+            None => format!("{lost} lost, never 2 in a row."),
+            Some(longest) => format!(
+                "{lost} lost, {} of them in {}. Longest outage: {} {}.",
+                lost + outages - self.losses().count(),
+                counted(outages as f64, "outage"),
+                short_duration(longest.length),
+                longest.source
+            ),
+        };
+let periods = match self.lossy_periods().len() { 0 => String::new(), count => format!(" Losses were frequent in {}.", counted(count as f64, "period")), };
+format!("{} pings in {}. {losses}{periods} Round trip: p50 {}, max {}.",
+            self.entries.len(),
+            short_duration(self.duration),
+            short_duration(self.usual_round_trip()),
+            short_duration(self.round_trips().fold(0.0, f64::max)),
+        )
+    }
+}

@@ -1,0 +1,141 @@
+//! Conditions: how the network and the processes behave, independently of a cluster.
+
+use super::built_in::{self, BuiltIn, CONDITIONS};
+use super::{DeliveryConfig, Description, Scenario};
+use crate::config::{
+    Document, FileLoader, FromValue, SourceLocation, Value, ValueKind, ValuePosition, ValueType, default,
+    optional, required,
+};
+use crate::engine::traits::Latency;
+use crate::faults::{FaultConfig, FaultReadContext};
+use crate::latencies::LatencyDistribution;
+
+crate::table! {
+    /// How the network and the processes behave.
+    pub struct Conditions(context: FaultReadContext<'_>) {
+        /// A short name.
+        pub name: String = required::<Description>("office") => name.0,
+        /// The words with which results name the conditions, such as `"in a cloud zone"`.
+        pub about: String = optional::<Description>().or("`\"in NAME\"`")
+            => about.map_or_else(|| format!("in {name}"), |about| about.0),
+        /// What was measured, and what the measurements cannot show.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        pub notes: Vec<String> = default(Vec::<Description>::new()) => notes.into_iter().map(|note| note.0).collect(),
+        /// The default of `latency` in `[network]`.
+        pub latency: Option<LatencyDistribution> = optional().or("1 ms"),
+        /// The default of `loss` in `[network]`.
+        pub loss: f64 = default(0.0).between(0, 1),
+        /// How many lost pings `loss` is calculated from, if it was measured.
+        pub single_losses: Option<u32> = optional(),
+        /// Faults in addition to those of the scenario.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        pub faults: Vec<NamedFault> = default(Vec::new()),
+    }
+}
+
+crate::table! {
+    /// A fault of conditions.
+    pub struct NamedFault(context: FaultReadContext<'_>) {
+        /// What results call it, such as `"host updates"`.
+        pub name: String = required::<Description>("host updates") => name.0,
+        /// What happens.
+        #[serde(flatten)]
+        pub fault: FaultConfig,
+    }
+}
+
+impl Conditions {
+    /// What the key `conditions` of a scenario can be.
+    pub(super) fn name_or_table() -> ValueType {
+        let names = ValueType::OneOf(CONDITIONS.iter().map(BuiltIn::stem).collect());
+        ValueType::AnyOf(vec![names, Conditions::value_type()])
+    }
+
+    /// Reads the name of built-in conditions, or a table.
+    pub(super) fn read_name_or_table(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        context: &FaultReadContext<'_>,
+    ) -> Option<Conditions> {
+        let built_in = match &value.kind {
+            ValueKind::Table(_) => return position.read(value, context),
+            ValueKind::Text(name) => built_in::find_conditions(name),
+            _ => None,
+        };
+        let Some(built_in) = built_in else { return position.mismatch(value, Conditions::name_or_table()) };
+        let document = Document::parse(built_in.name, built_in.text).expect("built-in conditions are TOML");
+        position.read(document.root(), context)
+    }
+
+    /// The defaults of `[network]`.
+    pub(super) fn delivery(&self) -> DeliveryConfig {
+        let mut delivery = DeliveryConfig::LOCAL_NETWORK;
+        delivery.latency = self.latency.clone().unwrap_or(delivery.latency);
+        delivery.loss = self.loss;
+        delivery
+    }
+}
+
+/// Replaces the conditions of a scenario by built-in ones. Its `[network]` loses its own latency and packet loss.
+pub fn use_conditions(document: &mut Document, name: &str) -> Result<(), String> {
+    replace_conditions(document, name, ValueKind::Text(name.to_owned()))
+}
+
+/// The same with the text of a conditions file.
+pub fn use_conditions_file(document: &mut Document, name: &str, text: &str) -> Result<(), String> {
+    replace_conditions(document, name, Document::parse(name, text)?.root().kind.clone())
+}
+
+fn replace_conditions(document: &mut Document, name: &str, kind: ValueKind) -> Result<(), String> {
+    let origin = SourceLocation::Argument(format!("--in {name}").into());
+    for path in ["network.latency", "network.loss", "network.bursts"] {
+        document.remove(path);
+    }
+    document.insert(&["conditions".to_owned()], Value { kind, origin: origin.clone() }, &origin)
+}
+
+impl Scenario {
+    /// The faults that do not come from the conditions.
+    pub fn own_faults(&self) -> &[FaultConfig] {
+        let of_conditions = self.conditions.as_ref().map_or(0, |conditions| conditions.faults.len());
+        &self.faults[..self.faults.len().saturating_sub(of_conditions)]
+    }
+
+    /// The words with which results name the conditions: `on a quiet network`.
+    pub fn conditions_text(&self) -> String {
+        /// Without conditions, a network is quiet if nothing is lost and 999 of 1000 messages are faster than this.
+        const QUIET_SECONDS: f64 = 0.05;
+        let expected = self.conditions.as_ref().map(Conditions::delivery);
+        let is_own = |delivery: &DeliveryConfig| match &expected {
+            Some(expected) => {
+                delivery.loss != expected.loss
+                    || delivery.bursts.is_some()
+                    || delivery.latency.to_string() != expected.latency.to_string()
+            }
+            None => delivery.can_lose_messages() || delivery.latency.tail(QUIET_SECONDS) > 0.001,
+        };
+        let has_faults = self.own_faults().iter().any(|fault| !fault.is_crash() && !self.has_no_effect(fault));
+        let own = match (self.network.deliveries().any(is_own), has_faults) {
+            (true, true) => "network and faults",
+            (true, false) => "network",
+            (false, true) => "faults",
+            (false, false) => {
+                return self.conditions.as_ref().map_or("on a quiet network", |conditions| &conditions.about).to_owned();
+            }
+        };
+        match self.conditions.as_ref().filter(|conditions| conditions.name != "quiet") {
+            Some(conditions) => format!("{}, with the scenario's own {own}", conditions.about),
+            None => format!("with the scenario's own {own}"),
+        }
+    }
+}
+
+impl FromValue<FaultReadContext<'_>> for LatencyDistribution {
+    fn value_type() -> ValueType {
+        <LatencyDistribution as FromValue<FileLoader>>::value_type()
+    }
+
+    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &FaultReadContext<'_>) -> Option<Self> {
+        position.read(value, context.loader)
+    }
+}
