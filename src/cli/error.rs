@@ -95,6 +95,13 @@ pub(super) fn print_to_stderr(text: impl fmt::Display) {
     let _ = writeln!(io::stderr(), "{text}");
 }
 
+/// Prints paragraphs to standard error.
+pub(super) fn print_notes(notes: &[String]) {
+    let mut text = String::new();
+    notes.iter().for_each(|note| crate::output::push_wrapped(&mut text, "", note));
+    text.lines().for_each(print_to_stderr);
+}
+
 /// Prints to standard output.
 pub(super) fn print(text: impl fmt::Display) -> Result<(), CliError> {
     let mut out = stdout();

@@ -7,6 +7,7 @@ mod declaration;
 mod diagnostic;
 mod document;
 mod family;
+pub(crate) mod formula;
 mod inline;
 mod loader;
 pub mod schema;

@@ -23,8 +23,8 @@ pub struct TableReader<'a> {
     keys: Vec<KnownKey>,
     /// They are reported last: if a key is only misspelt, one error is enough.
     missing_keys: Vec<MissingKeys>,
-    /// Whether `kind` is missing or invalid. Then the valid keys are not known, and unknown keys are not reported.
-    is_kind_unknown: bool,
+    /// Set if only a part is read, or if `kind` is missing or invalid, so that the valid keys are not known.
+    ignores_unknown_keys: bool,
 }
 
 /// A key that the table can have.
@@ -96,7 +96,7 @@ fn read_titled<'a, T>(
         earlier_errors: diagnostics.count(),
         keys: Vec::new(),
         missing_keys: Vec::new(),
-        is_kind_unknown: false,
+        ignores_unknown_keys: false,
     };
     let result = read(&mut table);
     table.report_missing_and_unknown_keys();
@@ -117,6 +117,9 @@ impl<'a> TableReader<'a> {
     pub fn has(&self, key: &str) -> bool {
         self.entries.contains_key(key)
     }
+
+    /// Does not report the keys that are not read.
+    pub fn ignore_unknown_keys(&mut self) { self.ignores_unknown_keys = true; }
 
     /// Whether anything in this table is wrong so far.
     pub fn has_errors(&self) -> bool {
@@ -150,7 +153,7 @@ impl<'a> TableReader<'a> {
         };
         match found {
             Some(kind) => self.title = format!("{what} kind \"{kind}\""),
-            None => self.is_kind_unknown = true,
+            None => self.ignores_unknown_keys = true,
         }
         found
     }
@@ -274,7 +277,7 @@ impl<'a> TableReader<'a> {
     /// mistake, there is only one error.
     fn report_missing_and_unknown_keys(&self) {
         let is_known = |key: &str| self.keys.iter().any(|known| known.name == key);
-        let unknown = self.entries.iter().filter(|(key, _)| !self.is_kind_unknown && !is_known(key));
+        let unknown = self.entries.iter().filter(|(key, _)| !self.ignores_unknown_keys && !is_known(key));
         let mut suggestions = Vec::new();
         let mut errors = Vec::new();
         for (key, entry) in unknown.take(MAX_UNKNOWN_KEYS) {

@@ -8,6 +8,7 @@ mod expectations;
 mod manual_tests;
 mod network;
 mod node_selection;
+mod parameters;
 mod regions;
 mod schema;
 mod steady_state;
@@ -35,6 +36,7 @@ pub use cluster_size::cluster_size_setting;
 pub use conditions::{Conditions, NamedFault, use_conditions, use_conditions_file};
 pub use expectations::{Expectation, ExpectationLimit};
 pub use network::{ChannelConfig, DeliveryConfig, LinkConfig, NetworkConfig};
+pub use parameters::{Parameter, ParameterRole, Rule};
 use regions::Regions;
 pub use schema::{conditions_schema, scenario_schema};
 
@@ -80,6 +82,12 @@ pub struct Scenario {
     /// The `[[expect]]` tables.
     #[serde(rename = "expect", skip_serializing_if = "Vec::is_empty")]
     pub expectations: Vec<Expectation>,
+    /// The `[[parameters]]` tables.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub parameters: Vec<Parameter>,
+    /// The `[[rules]]` tables.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub rules: Vec<Rule>,
     /// The files that the scenario names, with their content.
     #[serde(skip)]
     pub files: Vec<InputFile>,
@@ -145,7 +153,8 @@ impl Scenario {
             report_unexpected_sweep(document, &diagnostics);
             return Err(document.render(diagnostics));
         }
-        let loader = loader.into();
+let document = &*parameters::resolve(document)?;
+let loader = loader.into();
         let scenario = read_document(document, "the scenario", &diagnostics, |table| {
             Scenario::read_from(table, document, &loader)
         });
@@ -191,7 +200,9 @@ impl Scenario {
                 none.clone(),
             )
             .with("expect", "Goals for the result.", list(<Expectation as Table>::declaration), none.clone())
-            .with("sweep", "Values to try.", ValueType::Settings, none)
+.with("parameters", "The settings of a real system.", list(<Parameter as Table>::declaration), none.clone())
+.with("rules", "Limits for these settings.", list(<Rule as Table>::declaration), none.clone())
+.with("sweep", "Values to try.", ValueType::Settings, none)
     }
 
     fn read_from(table: &mut TableReader<'_>, document: &Document, loader: &FileLoader) -> Option<Scenario> {
@@ -242,7 +253,8 @@ let network = table.table_or_defaults("network", |table| {
         let mut faults = table.tables("faults", |table| FaultConfig::read(table, &context));
 faults.extend(conditions.iter().flat_map(|conditions| &conditions.faults).map(|named| named.fault.clone()));
 let expectations = table.tables("expect", |table| Expectation::read(table, &()));
-        // `[sweep]` is removed before a scenario is read. It is requested here for suggestions.
+let (parameters, rules) = parameters::read_tables(table, document);
+// `[sweep]` is removed before a scenario is read. It is requested here for suggestions.
         table.entry("sweep");
         let ScenarioKeys { name, about, notice, r#try, seed, duration, warmup, replications } = keys?;
         Some(Scenario {
@@ -261,7 +273,7 @@ let expectations = table.tables("expect", |table| Expectation::read(table, &()))
             network: network?, conditions,
             faults,
             expectations,
-            files: Vec::new(),
+parameters, rules, files: Vec::new(),
         })
     }
 

@@ -13,7 +13,7 @@ use crate::faults::FaultConfig;
 impl Scenario {
     /// Warnings about settings that are valid but probably not intended.
     pub fn warnings(&self) -> Vec<String> {
-        let mut warnings = Vec::new();
+        let mut warnings = self.traps();
         let interval = self.heartbeat_timing().interval;
         let mut latencies = self.network.deliveries().map(|delivery| &delivery.latency);
         let latency_varies = latencies.any(|latency| latency.quantile(1.0) > latency.quantile(0.0));

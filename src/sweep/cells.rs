@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::Sweep;
-use super::filter::{CellFilter, FilterError, PathLookup};
+use crate::config::formula::{Formula, FormulaError, PathLookup};
 use crate::config::{Diagnostics, Document, InputFiles, Value, closest_match};
 use crate::scenario::Scenario;
 
@@ -156,7 +156,7 @@ impl Sweep {
         for condition in &self.filters {
             match condition.matches(&resolved) {
                 Ok(holds) => is_selected &= holds != Some(false),
-                Err(FilterError { span: part, reason, help }) => {
+                Err(FormulaError { span: part, reason, help }) => {
                     diagnostics.add(&condition.source.location_of(&part), reason, help);
                 }
             }
@@ -175,7 +175,7 @@ fn resolved_toml(scenario: &Scenario) -> Result<toml::Value, String> {
 }
 
 impl SeenPaths {
-    fn new(conditions: &[CellFilter]) -> SeenPaths {
+    fn new(conditions: &[Formula]) -> SeenPaths {
         let found = conditions.iter().map(|condition| vec![false; condition.paths.len()]).collect();
         SeenPaths { found, known_paths: BTreeSet::new(), any_cell: false }
     }
@@ -185,14 +185,14 @@ impl SeenPaths {
     }
 
     /// Adds the paths in the document of a cell.
-    fn add_document(&mut self, conditions: &[CellFilter], root: &Value) {
+    fn add_document(&mut self, conditions: &[Formula], root: &Value) {
         if self.has_missing_paths() {
             self.mark_found(conditions, |steps| Value::get(root, steps).is_some());
         }
     }
 
     /// Adds the paths in the scenario of a cell, including defaults.
-    fn add_resolved(&mut self, conditions: &[CellFilter], root: &toml::Value) {
+    fn add_resolved(&mut self, conditions: &[Formula], root: &toml::Value) {
         if self.has_missing_paths() {
             if self.known_paths.len() < MAX_KNOWN_PATHS {
                 collect_paths("", root, &mut self.known_paths);
@@ -201,7 +201,7 @@ impl SeenPaths {
         }
     }
 
-    fn mark_found(&mut self, conditions: &[CellFilter], exists: impl Fn(&[String]) -> bool) {
+    fn mark_found(&mut self, conditions: &[Formula], exists: impl Fn(&[String]) -> bool) {
         for (condition, is_found) in conditions.iter().zip(&mut self.found) {
             for (path, is_found) in condition.paths.iter().zip(is_found) {
                 *is_found = *is_found || exists(&path.steps);

@@ -8,7 +8,6 @@ mod arguments;
 mod axis;
 mod cases;
 mod cells;
-mod filter;
 mod ranges;
 mod reading;
 
@@ -18,14 +17,14 @@ pub use arguments::split_axes;
 use axis::CellSetting;
 pub use axis::SweepAxis;
 pub use cells::SweepCells;
-use filter::CellFilter;
+use crate::config::formula::Formula;
 use reading::SweepPurpose;
 
 /// The axes of a sweep, and the conditions that select cells from all combinations.
 #[derive(Clone, Debug)]
 pub struct Sweep {
     axes: Vec<SweepAxis>,
-    filters: Vec<CellFilter>,
+    filters: Vec<Formula>,
     combinations: u64,
 }
 

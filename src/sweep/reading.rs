@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::axis::{SweepAxis, is_detection_setting, normalized};
-use super::filter::CellFilter;
+use crate::config::formula::Formula;
 use super::{Sweep, cases, ranges};
 use crate::config::{
     Diagnostics, Document, SourceLocation, TableEntry, Value, ValueKind, parse_path, printable,
@@ -139,9 +139,9 @@ fn remove_duplicates(raw_axes: &mut Vec<RawAxis>, diagnostics: &Diagnostics) {
 }
 
 /// Reads one condition or a list of conditions.
-fn read_filters(value: &Value, filters: &mut Vec<CellFilter>, diagnostics: &Diagnostics) {
+fn read_filters(value: &Value, filters: &mut Vec<Formula>, diagnostics: &Diagnostics) {
     match &value.kind {
-        ValueKind::Text(text) => match CellFilter::parse(value, text) {
+        ValueKind::Text(text) => match Formula::parse(value, text) {
             Ok(filter) => filters.push(filter),
             Err(error) => diagnostics.add(&value.location_of(&error.span), error.reason, error.help),
         },

@@ -22,7 +22,7 @@ pub(in crate::cli) struct Overrides {
     /// The text of the conditions. It is read only once for all scenarios.
     #[arg(skip)]
     conditions_text: Arc<OnceLock<Result<String, String>>>,
-    /// Change a value, such as --set topology.interval=2s; can be repeated
+    /// Change a value, such as topology.interval=2s, or a setting of a real system, such as session.timeout.ms=20000; can be repeated
     #[arg(long = "set", value_name = "PATH=VALUE")]
     pub(in crate::cli) sets: Vec<String>,
     /// The total number of nodes; regions keep their proportions

@@ -141,3 +141,9 @@ pub fn comparison_text(compared: &[ComparedScenario]) -> String {
 
 #[cfg(test)]
 mod tests;
+
+/// Explains the columns about detection and about false positives.
+pub(in crate::output) const COLUMN_EXPLANATIONS: [&str; 2] = [
+    "Detection: time from a crash until the cluster declares the node dead; first, by all: until one or all observers do.",
+    "FP: false positives per node and day; <: none was seen, the number is the upper limit at 95 % confidence.",
+];

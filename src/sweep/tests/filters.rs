@@ -3,15 +3,15 @@
 use super::{RandomText, SMALL, extract, input_files, selected_positions, shows};
 use crate::config::{Document, SourceLocation, Value, ValueKind};
 use crate::scenario::Scenario;
-use crate::sweep::filter::{CellFilter, FilterError};
+use crate::config::formula::{Formula, FormulaError};
 
-fn parsed(text: &str) -> Result<CellFilter, FilterError> {
+fn parsed(text: &str) -> Result<Formula, FormulaError> {
     let value = Value { kind: ValueKind::Text(text.to_owned()), origin: SourceLocation::Document };
-    CellFilter::parse(&value, text)
+    Formula::parse(&value, text)
 }
 
 /// Evaluates the condition `text` for a document with values of all types.
-fn evaluate(text: &str) -> Result<Option<bool>, FilterError> {
+fn evaluate(text: &str) -> Result<Option<bool>, FormulaError> {
     let document = "timeout = '10s'\ninterval = '5s'\nloss = 0.3\nnodes = 40\nname = 'five'\nfast = true\n\
         list = [1, 2]\n[detector]\nkind = 'phi'\nthreshold = 8\n[regions]\nus-east = 3\n[[faults]]\nat = '1m'\n";
     parsed(text)?.matches(Document::parse("a.toml", document).expect("TOML").root())

@@ -2,22 +2,22 @@
 
 use std::ops::Range;
 
-use super::FilterError;
-use super::value::FilterValue;
+use super::{FUNCTIONS, FormulaError};
+use super::value::FormulaValue;
 use crate::config::printable;
 use crate::engine::time::Span;
 
 /// A token of a condition.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Token {
-    Value(FilterValue),
+    Value(FormulaValue),
     Path(String),
-    /// A symbol, or one of `and`, `or`, `not`.
+    /// A symbol, a function, or one of `and`, `or`, `not`.
     Operator(&'static str),
 }
 
 /// All symbols. Longer ones come first.
-const OPERATORS: [&str; 12] = ["<=", ">=", "==", "!=", "<", ">", "+", "-", "*", "/", "(", ")"];
+const OPERATORS: [&str; 13] = ["<=", ">=", "==", "!=", "<", ">", "+", "-", "*", "/", "(", ")", ","];
 
 /// Operators of other languages, and the right ones.
 const FOREIGN_OPERATORS: [(&str, &str); 8] = [
@@ -35,7 +35,7 @@ const FOREIGN_OPERATORS: [(&str, &str); 8] = [
 const MAX_TOKENS: usize = 1000;
 
 /// The tokens of `text` with their positions.
-pub(super) fn tokenize(text: &str) -> Result<Vec<(Token, Range<usize>)>, FilterError> {
+pub(super) fn tokenize(text: &str) -> Result<Vec<(Token, Range<usize>)>, FormulaError> {
     let mut tokens = Vec::new();
     let mut at = 0;
     loop {
@@ -43,7 +43,7 @@ pub(super) fn tokenize(text: &str) -> Result<Vec<(Token, Range<usize>)>, FilterE
         let Some(found) = rest.find(|c: char| !c.is_whitespace()) else { return Ok(tokens) };
         let (start, rest) = (at + found, &rest[found..]);
         if tokens.len() == MAX_TOKENS {
-            return Err(FilterError::new(start..text.len(), "the condition is too long"));
+            return Err(FormulaError::new(start..text.len(), "the condition is too long"));
         }
         let (token, length) = next_token(rest).map_err(|error| error.shifted_by(start))?;
         at = start + length;
@@ -52,13 +52,13 @@ pub(super) fn tokenize(text: &str) -> Result<Vec<(Token, Range<usize>)>, FilterE
 }
 
 /// The first token of `rest` and its length in bytes.
-fn next_token(rest: &str) -> Result<(Token, usize), FilterError> {
+fn next_token(rest: &str) -> Result<(Token, usize), FormulaError> {
     let first = rest.chars().next().unwrap_or_default();
     match first {
         '0'..='9' => number_or_duration(rest),
         '\'' | '"' => match rest[1..].find(first) {
-            Some(length) => Ok((Token::Value(FilterValue::from_text(&rest[1..=length])), length + 2)),
-            None => Err(FilterError::new(0..rest.len(), "this text has no closing quote")
+            Some(length) => Ok((Token::Value(FormulaValue::from_text(&rest[1..=length])), length + 2)),
+            None => Err(FormulaError::new(0..rest.len(), "this text has no closing quote")
                 .with_help("add the closing quote")),
         },
         _ if first.is_alphabetic() || first == '_' => {
@@ -67,9 +67,9 @@ fn next_token(rest: &str) -> Result<(Token, usize), FilterError> {
                 "and" => Token::Operator("and"),
                 "or" => Token::Operator("or"),
                 "not" => Token::Operator("not"),
-                "true" => Token::Value(FilterValue::Bool(true)),
-                "false" => Token::Value(FilterValue::Bool(false)),
-                path => Token::Path(path.to_owned()),
+                "true" => Token::Value(FormulaValue::Bool(true)),
+                "false" => Token::Value(FormulaValue::Bool(false)),
+                path => FUNCTIONS.into_iter().find(|name| *name == path).map_or_else(|| Token::Path(path.to_owned()), Token::Operator),
             };
             Ok((token, length))
         }
@@ -81,11 +81,11 @@ fn next_token(rest: &str) -> Result<(Token, usize), FilterError> {
                 FOREIGN_OPERATORS.iter().find(|(foreign, _)| rest.starts_with(foreign))
             {
                 let reason = format!("`{foreign}` is not a valid operator");
-                return Err(FilterError::new(0..foreign.len(), reason).with_help(format!("write {operator}")));
+                return Err(FormulaError::new(0..foreign.len(), reason).with_help(format!("write {operator}")));
             }
             let length = first.len_utf8();
             let reason = format!("`{}` is not a valid operator", printable(&rest[..length]));
-            Err(FilterError::new(0..length, reason))
+            Err(FormulaError::new(0..length, reason))
         }
     }
 }
@@ -109,7 +109,7 @@ fn path_length(rest: &str) -> usize {
 }
 
 /// Parses a number, or a duration such as `5s` or `1m 30s`.
-fn number_or_duration(rest: &str) -> Result<(Token, usize), FilterError> {
+fn number_or_duration(rest: &str) -> Result<(Token, usize), FormulaError> {
     let digits_of = |text: &str| text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
     let is_unit = |c: char| c.is_alphabetic();
     let mut length = digits_of(rest);
@@ -121,12 +121,12 @@ fn number_or_duration(rest: &str) -> Result<(Token, usize), FilterError> {
     } else if rest[length..].starts_with(is_unit) {
         length = duration_length(rest, digits_of);
         let span =
-            rest[..length].parse::<Span>().map_err(|error| FilterError::new(0..length, error.to_string()))?;
-        return Ok((Token::Value(FilterValue::Duration(span.nanos() as f64)), length));
+            rest[..length].parse::<Span>().map_err(|error| FormulaError::new(0..length, error.to_string()))?;
+        return Ok((Token::Value(FormulaValue::Duration(span.nanos() as f64)), length));
     }
     match rest[..length].parse::<f64>() {
-        Ok(number) if number.is_finite() => Ok((Token::Value(FilterValue::Number(number)), length)),
-        _ => Err(FilterError::new(0..length, format!("`{}` is not a number", printable(&rest[..length])))),
+        Ok(number) if number.is_finite() => Ok((Token::Value(FormulaValue::Number(number)), length)),
+        _ => Err(FormulaError::new(0..length, format!("`{}` is not a number", printable(&rest[..length])))),
     }
 }
 

@@ -1,4 +1,4 @@
-//! The conditions of `where`, which select the cells of a sweep.
+//! Formulas of the keys of a scenario: the conditions of `where` in a sweep, and the formulas of parameters.
 //!
 //! Not every cell has every path: `detector.timeout` is missing if the detector is `phi`. A comparison with a missing path
 //! is neither true nor false, and so is an expression that depends on it. Only a condition that is false excludes a cell.
@@ -9,32 +9,35 @@ mod value;
 
 use std::ops::Range;
 
-use crate::config::Value;
-use value::FilterValue;
+use super::{FromValue, Value, ValueKind, ValuePosition, ValueType};
+pub(crate) use value::FormulaValue;
 
-/// A condition for cells.
+/// Each has two arguments of the same type. Rounding is to a multiple of the second one.
+const FUNCTIONS: [&str; 3] = ["min", "round_down", "round_up"];
+
+/// A condition or a calculation.
 #[derive(Clone, Debug)]
-pub(super) struct CellFilter {
+pub(crate) struct Formula {
     /// The text of the condition and its location.
-    pub(super) source: Value,
+    pub(crate) source: Value,
     /// The paths in the condition.
-    pub(super) paths: Vec<FilterPath>,
+    pub(crate) paths: Vec<FormulaPath>,
     expression: Expression,
 }
 
 /// A path in a condition.
 #[derive(Clone, Debug)]
-pub(super) struct FilterPath {
-    pub(super) steps: Vec<String>,
-    pub(super) span: Range<usize>,
+pub(crate) struct FormulaPath {
+    pub(crate) steps: Vec<String>,
+    pub(crate) span: Range<usize>,
 }
 
 /// An error in a part of a condition.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct FilterError {
-    pub(super) span: Range<usize>,
-    pub(super) reason: String,
-    pub(super) help: Option<String>,
+pub(crate) struct FormulaError {
+    pub(crate) span: Range<usize>,
+    pub(crate) reason: String,
+    pub(crate) help: Option<String>,
 }
 
 /// A part of a condition, and its position in the text.
@@ -46,7 +49,7 @@ struct Expression {
 
 #[derive(Clone, Debug)]
 enum ExpressionKind {
-    Value(FilterValue),
+    Value(FormulaValue),
     /// The index of a path.
     Path(usize),
     Not(Box<Expression>),
@@ -55,34 +58,44 @@ enum ExpressionKind {
 }
 
 /// Looks up the value at a path.
-pub(super) trait PathLookup {
+pub(crate) trait PathLookup {
     /// The value at a path, if there is one.
-    fn lookup(&self, steps: &[String]) -> Option<FilterValue>;
+    fn lookup(&self, steps: &[String]) -> Option<FormulaValue>;
 }
 
 /// Looks up values in a document.
 impl PathLookup for Value {
-    fn lookup(&self, steps: &[String]) -> Option<FilterValue> {
-        Value::get(self, steps).map(|value| FilterValue::from_document(&value.kind))
+    fn lookup(&self, steps: &[String]) -> Option<FormulaValue> {
+        Value::get(self, steps).map(|value| FormulaValue::from_document(&value.kind))
     }
 }
 
 /// Looks up values in a scenario with all defaults.
 impl PathLookup for toml::Value {
-    fn lookup(&self, steps: &[String]) -> Option<FilterValue> {
+    fn lookup(&self, steps: &[String]) -> Option<FormulaValue> {
         let found = steps.iter().try_fold(self, |value, step| match value {
             toml::Value::Table(table) => table.get(step),
             toml::Value::Array(items) => step.parse().ok().and_then(|index: usize| items.get(index)),
             _ => None,
         });
-        found.map(FilterValue::from_toml)
+        found.map(FormulaValue::from_toml)
     }
 }
 
-impl CellFilter {
+impl Formula {
     /// Whether the condition is true; `None` if that depends on missing paths.
-    pub(super) fn matches(&self, context: &dyn PathLookup) -> Result<Option<bool>, FilterError> {
+    pub(crate) fn matches(&self, context: &dyn PathLookup) -> Result<Option<bool>, FormulaError> {
         self.evaluate_bool(&self.expression, context)
+    }
+
+    /// The result; `None` if it depends on missing paths.
+    pub(crate) fn evaluate(&self, context: &dyn PathLookup) -> Result<Option<FormulaValue>, FormulaError> {
+        self.value(&self.expression, context)
+    }
+
+    /// The path, if the formula consists of nothing else.
+    pub(crate) fn as_path(&self) -> Option<String> {
+        matches!(self.expression.kind, ExpressionKind::Path(_)).then(|| self.paths[0].steps.join("."))
     }
 
     /// Evaluates a part that must be true or false.
@@ -90,19 +103,19 @@ impl CellFilter {
         &self,
         node: &Expression,
         context: &dyn PathLookup,
-    ) -> Result<Option<bool>, FilterError> {
+    ) -> Result<Option<bool>, FormulaError> {
         match self.value(node, context)? {
-            Some(FilterValue::Bool(truth)) => Ok(Some(truth)),
+            Some(FormulaValue::Bool(truth)) => Ok(Some(truth)),
             None => Ok(None),
             Some(other) => {
                 let reason = format!("expected true or false, found {}", other.describe());
-                Err(FilterError::new(node.span.clone(), reason).with_help("compare it with a value"))
+                Err(FormulaError::new(node.span.clone(), reason).with_help("compare it with a value"))
             }
         }
     }
 
-    fn value(&self, node: &Expression, context: &dyn PathLookup) -> Result<Option<FilterValue>, FilterError> {
-        let truth = |truth: Option<bool>| Ok(truth.map(FilterValue::Bool));
+    fn value(&self, node: &Expression, context: &dyn PathLookup) -> Result<Option<FormulaValue>, FormulaError> {
+        let truth = |truth: Option<bool>| Ok(truth.map(FormulaValue::Bool));
         match &node.kind {
             ExpressionKind::Value(value) => Ok(Some(value.clone())),
             ExpressionKind::Path(number) => Ok(context.lookup(&self.paths[*number].steps)),
@@ -122,15 +135,16 @@ impl CellFilter {
                 let (Some(left), Some(right)) = (left, right) else { return Ok(None) };
                 let are_mixed = matches!(
                     (&left, &right),
-                    (FilterValue::Duration(_), FilterValue::Number(_))
-                        | (FilterValue::Number(_), FilterValue::Duration(_))
+                    (FormulaValue::Duration(_), FormulaValue::Number(_))
+                        | (FormulaValue::Number(_), FormulaValue::Duration(_))
                 );
                 let result = match *operator {
                     "+" | "-" | "*" | "/" => left.calculate(operator, &right),
-                    _ => left.compare(operator, &right).map(FilterValue::Bool),
+name if FUNCTIONS.contains(&name) => left.call(name, &right),
+_ => left.compare(operator, &right).map(FormulaValue::Bool),
                 };
                 result.map(Some).map_err(|reason| {
-                    let error = FilterError::new(node.span.clone(), reason);
+                    let error = FormulaError::new(node.span.clone(), reason);
                     if are_mixed { error.with_help("write durations with a unit: 5s") } else { error }
                 })
             }
@@ -138,17 +152,33 @@ impl CellFilter {
     }
 }
 
-impl FilterError {
-    fn new(span: Range<usize>, reason: impl Into<String>) -> FilterError {
-        FilterError { span, reason: reason.into(), help: None }
+impl<C> FromValue<C> for Formula {
+    fn value_type() -> ValueType { ValueType::Text { noun: "formula", pattern: None } }
+
+    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<Formula> {
+        let text: String = position.read(value, context)?;
+        let report = |error: FormulaError| position.diagnostics().add(&value.location_of(&error.span), error.reason, error.help);
+        Formula::parse(value, &text).map_err(report).ok()
+    }
+}
+
+impl serde::Serialize for Formula {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match &self.source.kind { ValueKind::Text(text) => serializer.serialize_str(text), other => serializer.collect_str(other), }
+    }
+}
+
+impl FormulaError {
+    fn new(span: Range<usize>, reason: impl Into<String>) -> FormulaError {
+        FormulaError { span, reason: reason.into(), help: None }
     }
 
-    fn with_help(self, help: impl Into<String>) -> FilterError {
-        FilterError { help: Some(help.into()), ..self }
+    fn with_help(self, help: impl Into<String>) -> FormulaError {
+        FormulaError { help: Some(help.into()), ..self }
     }
 
     /// The same error, moved by a number of bytes.
-    fn shifted_by(self, offset: usize) -> FilterError {
-        FilterError { span: self.span.start + offset..self.span.end + offset, ..self }
+    fn shifted_by(self, offset: usize) -> FormulaError {
+        FormulaError { span: self.span.start + offset..self.span.end + offset, ..self }
     }
 }
