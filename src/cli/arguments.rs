@@ -301,9 +301,7 @@ impl ScenarioSource {
 
     /// The built-in conditions with this name, unless the user has a file with the same name.
     pub(super) fn built_in_conditions(&self) -> Option<&'static BuiltIn> {
-        built_in::find_conditions(&self.scenario)
-            
-            .filter(|_| !Path::new(&self.scenario).exists())
+        built_in::find_conditions(&self.scenario).filter(|_| !Path::new(&self.scenario).exists())
     }
 
     /// The text of the scenario, without changes.

@@ -16,6 +16,7 @@ pub(super) fn check(arguments: &CheckArguments) -> Result<(), CliError> {
         ("scenario", scenario.name.clone()),
         ("nodes", nodes_text(cluster)),
         ("runs", format!("{} of {}", format_number(f64::from(scenario.replications)), scenario.duration)),
+        ("conditions", scenario.conditions_text()),
         ("latency", scenario.network.describe_latency()),
         ("faults", faults_text(&scenario.faults)),
         ("messages per run", format_number(cost.messages)),
@@ -32,6 +33,10 @@ pub(super) fn check(arguments: &CheckArguments) -> Result<(), CliError> {
     ];
     if let Some(text) = predicted_detection(&scenario) {
         lines.push(("predicted detection", text));
+    }
+    for (index, parameter) in scenario.parameters.iter().enumerate() {
+        let setting = parameter.value.map(|value| format!("{}={}", parameter.name, parameter.format(value)));
+        lines.extend(setting.map(|setting| (if index == 0 { "settings for --set" } else { "" }, setting)));
     }
     let mut page = String::new();
     for (label, value) in lines {

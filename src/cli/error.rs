@@ -98,7 +98,7 @@ pub(super) fn print_to_stderr(text: impl fmt::Display) {
 /// Prints paragraphs to standard error.
 pub(super) fn print_notes(notes: &[String]) {
     let mut text = String::new();
-    notes.iter().for_each(|note| crate::output::push_wrapped(&mut text, "", note));
+    notes.iter().for_each(|note| crate::report::push_wrapped(&mut text, "", note));
     text.lines().for_each(print_to_stderr);
 }
 

@@ -57,9 +57,9 @@ fn overview() -> Result<String, CliError> {
     page.push_str("\nReal systems with their default settings (hbsim list systems shows predictions):\n");
     let names: Vec<&str> = SYSTEMS.iter().map(BuiltIn::stem).collect();
     push_wrapped(&mut page, "", &names.join(" "));
-let conditions: Vec<&str> = CONDITIONS.iter().map(BuiltIn::stem).collect();
-page.push_str(&format!("\nConditions (--in NAME): {}\n", conditions.join(" ")));
-page.push_str("\nhbsim run NAME simulates a scenario, and hbsim show NAME prints it.\nhbsim compare same-crashes \
+    let conditions: Vec<&str> = CONDITIONS.iter().map(BuiltIn::stem).collect();
+    page.push_str(&format!("\nConditions (--in NAME): {}\n", conditions.join(" ")));
+    page.push_str("\nhbsim run NAME simulates a scenario, and hbsim show NAME prints it.\nhbsim compare same-crashes \
          compares six topologies, hbsim compare same-heartbeats eight\ndetectors, and hbsim compare systems all real \
          systems.\n",
     );

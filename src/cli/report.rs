@@ -13,8 +13,8 @@ use super::tune::Search;
 use super::{compare, sweep, sweep_results};
 use crate::config::{InputFiles, printable};
 use crate::files::{OutputFile, ResultsFolder};
-use crate::output::{ComparedScenario, ComparisonPageTexts, comparison_page};
 use crate::output::Page;
+use crate::output::{ComparedScenario, ComparisonPageTexts, comparison_page};
 use crate::report::to_html;
 use crate::runner::Plan;
 
@@ -73,7 +73,8 @@ fn page_of_comparison(execution: &mut Execution<'_>) -> Result<Page, CliError> {
     let plan =
         Plan::of_scenarios(execution.experiment.read_scenarios().map_err(CliError::InvalidInput)?, false);
     let compared = compared_scenarios(&plan, execution)?;
-Ok(compare::page(&compared, &execution.experiment)) }
+    Ok(compare::page(&compared, &execution.experiment))
+}
 
 /// Creates the report for several folders of runs, compared with the first.
 fn page_of_several_runs(folders: &[PathBuf]) -> Result<Page, CliError> {

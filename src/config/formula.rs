@@ -7,6 +7,7 @@ mod parser;
 mod tokens;
 mod value;
 
+use std::fmt;
 use std::ops::Range;
 
 use super::{FromValue, Value, ValueKind, ValuePosition, ValueType};
@@ -16,7 +17,7 @@ pub(crate) use value::FormulaValue;
 const FUNCTIONS: [&str; 3] = ["min", "round_down", "round_up"];
 
 /// A condition or a calculation.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) struct Formula {
     /// The text of the condition and its location.
     pub(crate) source: Value,
@@ -114,7 +115,11 @@ impl Formula {
         }
     }
 
-    fn value(&self, node: &Expression, context: &dyn PathLookup) -> Result<Option<FormulaValue>, FormulaError> {
+    fn value(
+        &self,
+        node: &Expression,
+        context: &dyn PathLookup,
+    ) -> Result<Option<FormulaValue>, FormulaError> {
         let truth = |truth: Option<bool>| Ok(truth.map(FormulaValue::Bool));
         match &node.kind {
             ExpressionKind::Value(value) => Ok(Some(value.clone())),
@@ -140,8 +145,8 @@ impl Formula {
                 );
                 let result = match *operator {
                     "+" | "-" | "*" | "/" => left.calculate(operator, &right),
-name if FUNCTIONS.contains(&name) => left.call(name, &right),
-_ => left.compare(operator, &right).map(FormulaValue::Bool),
+                    name if FUNCTIONS.contains(&name) => left.call(name, &right),
+                    _ => left.compare(operator, &right).map(FormulaValue::Bool),
                 };
                 result.map(Some).map_err(|reason| {
                     let error = FormulaError::new(node.span.clone(), reason);
@@ -153,18 +158,31 @@ _ => left.compare(operator, &right).map(FormulaValue::Bool),
 }
 
 impl<C> FromValue<C> for Formula {
-    fn value_type() -> ValueType { ValueType::Text { noun: "formula", pattern: None } }
+    fn value_type() -> ValueType {
+        ValueType::Text { noun: "formula", pattern: None }
+    }
 
     fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<Formula> {
         let text: String = position.read(value, context)?;
-        let report = |error: FormulaError| position.diagnostics().add(&value.location_of(&error.span), error.reason, error.help);
+        let report = |error: FormulaError| {
+            position.diagnostics().add(&value.location_of(&error.span), error.reason, error.help)
+        };
         Formula::parse(value, &text).map_err(report).ok()
+    }
+}
+
+impl fmt::Debug for Formula {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.source.kind)
     }
 }
 
 impl serde::Serialize for Formula {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        match &self.source.kind { ValueKind::Text(text) => serializer.serialize_str(text), other => serializer.collect_str(other), }
+        match &self.source.kind {
+            ValueKind::Text(text) => serializer.serialize_str(text),
+            other => serializer.collect_str(other),
+        }
     }
 }
 

@@ -119,7 +119,9 @@ impl<'a> TableReader<'a> {
     }
 
     /// Does not report the keys that are not read.
-    pub fn ignore_unknown_keys(&mut self) { self.ignores_unknown_keys = true; }
+    pub fn ignore_unknown_keys(&mut self) {
+        self.ignores_unknown_keys = true;
+    }
 
     /// Whether anything in this table is wrong so far.
     pub fn has_errors(&self) -> bool {

@@ -64,7 +64,12 @@ impl Fault for Degrade {
             }
             (None, None) => return Vec::new(),
         };
-        let degradation = Degradation { links, loss: self.loss, latency_factor: self.latency_factor, added_latency: Span::ZERO };
+        let degradation = Degradation {
+            links,
+            loss: self.loss,
+            latency_factor: self.latency_factor,
+            added_latency: Span::ZERO,
+        };
         fault_events(occurrences, &FaultEffect::Degradation(Arc::new(degradation)))
     }
 

@@ -70,16 +70,25 @@ impl ReplayKind {
         match self {
             ReplayKind::Outage => "outage",
             ReplayKind::Pause => "pause",
-            ReplayKind::Delay => "delay", ReplayKind::Loss => "loss",
+            ReplayKind::Delay => "delay",
+            ReplayKind::Loss => "loss",
         }
     }
 }
 
 impl ReplayEvent {
     fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
-for kind in [ReplayKind::Delay, ReplayKind::Loss] { let key = kind.word();
-if table.has(key) != (self.kind == kind) {
-table.report(key, format!("`{key}` and kind \"{key}\" belong together"), "write both, or neither"); } } }
+        for kind in [ReplayKind::Delay, ReplayKind::Loss] {
+            let key = kind.word();
+            if table.has(key) != (self.kind == kind) {
+                table.report(
+                    key,
+                    format!("`{key}` and kind \"{key}\" belong together"),
+                    "write both, or neither",
+                );
+            }
+        }
+    }
 
     fn effect_on(&self, node: NodeId, cluster: Cluster) -> (FaultTarget, FaultEffect) {
         match self.kind {
@@ -89,13 +98,17 @@ table.report(key, format!("`{key}` and kind \"{key}\" belong together"), "write 
             }
             ReplayKind::Pause => {
                 let (scope, on_resume) = (PauseScope::Process, ResumeOrder::TimersFirst);
-                (FaultTarget::Node(node), FaultEffect::Pause(PauseEffect { scope, receive_buffer: u32::MAX, on_resume }))
+                (
+                    FaultTarget::Node(node),
+                    FaultEffect::Pause(PauseEffect { scope, receive_buffer: u32::MAX, on_resume }),
+                )
             }
-ReplayKind::Loss => {
-let (links, loss) = (DegradedLinks::ToAndFrom(Vec::new()), self.loss.unwrap_or_default());
-let degradation = Degradation { links, loss, latency_factor: 1.0, added_latency: Span::ZERO };
-(FaultTarget::Node(node), FaultEffect::Degradation(Arc::new(degradation))) }
-ReplayKind::Delay => {
+            ReplayKind::Loss => {
+                let (links, loss) = (DegradedLinks::ToAndFrom(Vec::new()), self.loss.unwrap_or_default());
+                let degradation = Degradation { links, loss, latency_factor: 1.0, added_latency: Span::ZERO };
+                (FaultTarget::Node(node), FaultEffect::Degradation(Arc::new(degradation)))
+            }
+            ReplayKind::Delay => {
                 let (sender, receivers) = (node.0..node.0 + 1, 0..cluster.nodes());
                 let links = DegradedLinks::Between(vec![sender], vec![receivers]);
                 let added_latency = self.delay.unwrap_or_default();
@@ -109,11 +122,19 @@ ReplayKind::Delay => {
 impl Replay {
     fn check(&mut self, table: &TableReader<'_>, _: &FaultReadContext<'_>) {
         if self.nodes.is_leader() {
-            table.report("nodes", "a log belongs to a node, but the leader changes", "write nodes = \"each\"");
+            table.report(
+                "nodes",
+                "a log belongs to a node, but the leader changes",
+                "write nodes = \"each\"",
+            );
         }
         let latest = self.events.iter().map(|event| event.at).chain(self.offset).max();
         if let Some(latest) = latest.filter(|latest| *latest > self.period) {
-            table.report("period", format!("{latest} lies after the end of the log"), "choose a longer period");
+            table.report(
+                "period",
+                format!("{latest} lies after the end of the log"),
+                "choose a longer period",
+            );
         }
     }
 }
@@ -123,9 +144,12 @@ impl Fault for Replay {
         let mut planned = Vec::new();
         for affected in self.nodes.affected_by(0, context) {
             let FaultTarget::Node(node) = affected else { continue };
-            let offset = self.offset.unwrap_or_else(|| self.period.fraction(context.time(context.entity(affected), 0)));
+            let offset = self
+                .offset
+                .unwrap_or_else(|| self.period.fraction(context.time(context.entity(affected), 0)));
             for event in &self.events {
-                let mut start = Time::from_nanos((event.at + self.period - offset).nanos() % self.period.nanos());
+                let mut start =
+                    Time::from_nanos((event.at + self.period - offset).nanos() % self.period.nanos());
                 while start <= context.end {
                     let fault_id = context.fault_id(planned.len() / 2);
                     let (target, effect) = event.effect_on(node, context.cluster);

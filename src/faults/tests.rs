@@ -94,12 +94,12 @@ fn each_fault_has_the_effect_that_its_keys_describe() {
         (
             "kind = 'degrade'\nnodes = 'region:us'\nloss = 0.2",
             "Network",
-            "Degradation(Degradation { links: ToAndFrom([4..10]), loss: 0.2, latency_factor: 1.0 })",
+            "Degradation(Degradation { links: ToAndFrom([4..10]), loss: 0.2, latency_factor: 1.0, added_latency: Span(0) })",
         ),
         (
             "kind = 'degrade'\nlinks = { from = 'all', to = ['m0', 'm1'] }\nlatency_factor = 0.5",
             "Network",
-            "Degradation(Degradation { links: Between([0..10], [10..12]), loss: 0.0, latency_factor: 0.5 })",
+            "Degradation(Degradation { links: Between([0..10], [10..12]), loss: 0.0, latency_factor: 0.5, added_latency: Span(0) })",
         ),
     ] {
         let plan = plan_of(&format!("{keys}\nat = '2m'\nfor = '30s'"));
@@ -122,7 +122,7 @@ fn nodes_that_are_affected_one_by_one_have_separate_network_faults() {
         ("kind = 'partition'\nisolate", "Partition(NetworkPartition { sides: [], direction: Both })"),
         (
             "kind = 'degrade'\nloss = 0.5\nnodes",
-            "Degradation(Degradation { links: ToAndFrom([]), loss: 0.5, latency_factor: 1.0 })",
+            "Degradation(Degradation { links: ToAndFrom([]), loss: 0.5, latency_factor: 1.0, added_latency: Span(0) })",
         ),
     ] {
         let each = starts(&plan_of(&format!("{keys} = 'each'\nat = {{ between = ['1m', '50m'] }}")));

@@ -124,9 +124,17 @@ impl Reader {
 
     /// Reads `[Full GC (Ergonomics) [PSYoungGen: …], 1.25 secs]`, which can take several lines.
     fn read_java_8_collection(&mut self, message: &str) {
+        // A collection can begin with another one. If that starts much later, the first one is incomplete.
+        let is_nested = self
+            .open_collection
+            .as_ref()
+            .is_some_and(|(open, _)| self.last_uptime.is_some() && self.now.at - open.start.at < 0.1);
         for (at, bracket) in message.match_indices(['[', ']']) {
             let inside = &message[at + 1..];
-            if bracket == "[" && (at == 0 || self.open_collection.is_none()) && starts_collection(inside) {
+            if bracket == "["
+                && (at == 0 && !is_nested || self.open_collection.is_none())
+                && starts_collection(inside)
+            {
                 self.discard_open_collection();
                 let pause = Pause { start: self.now, length: 0.0, cause: printable(name_of(inside)) };
                 self.open_collection = Some((pause, 0));
@@ -153,7 +161,9 @@ impl Reader {
         let mut log = PauseLog::new(file);
         log.note_damaged(&self.damaged);
         if self.safepoints.is_empty() {
-            log.notes.push("It has no safepoints, so other pauses than garbage collections are missing.".to_owned());
+            log.notes.push(
+                "It has no safepoints, so other pauses than garbage collections are missing.".to_owned(),
+            );
         }
         if !self.has_times() {
             log.notes.push(format!("It has no times: a pause every {ASSUMED_GAP_SECONDS} s is assumed."));

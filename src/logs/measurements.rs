@@ -41,20 +41,25 @@ impl Measurements {
 
     /// What was read, what was skipped, and what the logs cannot show.
     pub fn notes(&self) -> Vec<String> {
-        let durations = self.pings.iter().map(|log| log.duration).chain(self.pauses.iter().map(|log| log.duration));
+        let durations =
+            self.pings.iter().map(|log| log.duration).chain(self.pauses.iter().map(|log| log.duration));
         // With a probability of 95 %, a log contains an event that is expected three times in it.
         let rarest = short_duration(durations.fold(f64::INFINITY, f64::min) / 3.0);
         let mut missing = vec![format!("events that occur less than once in {rarest}")];
         match self.pings.as_ref().map(PingLog::interval) {
             None => missing.push("the network (add --ping)".to_owned()),
-            Some(interval @ 2.0..) => missing.push(format!("outages below {}", short_duration(2.0 * interval))),
+            Some(interval @ 2.0..) => {
+                missing.push(format!("outages below {}", short_duration(2.0 * interval)))
+            }
             Some(_) => {}
         }
         missing.push(if self.pauses.is_some() { "a frozen machine" } else { "pauses (add --gc)" }.to_owned());
         let mut notes = self.summaries();
-let longest_omitted = self.pauses.as_ref().and_then(|log| log.longest(MAX_EVENTS + 1).into_iter().nth(MAX_EVENTS));
-if let Some(pause) = longest_omitted.filter(|pause| pause.length > SHORT_PAUSE_SECONDS) {
-notes.push(format!("Only pauses above {} are replayed.", short_duration(pause.length))); }
+        let longest_omitted =
+            self.pauses.as_ref().and_then(|log| log.longest(MAX_EVENTS + 1).into_iter().nth(MAX_EVENTS));
+        if let Some(pause) = longest_omitted.filter(|pause| pause.length > SHORT_PAUSE_SECONDS) {
+            notes.push(format!("Only pauses above {} are replayed.", short_duration(pause.length)));
+        }
         notes.push(format!("The logs cannot show {}, or problems of the monitor.", missing.join(", ")));
         notes
     }
@@ -66,20 +71,28 @@ notes.push(format!("Only pauses above {} are replayed.", short_duration(pause.le
         let mut text = format!("name = \"measured\"\nabout = {about}\nnotes = {notes}\n");
         let mut replays = Vec::new();
         if let Some(log) = &self.pings {
-let (outages, other_losses) = log.outages(MAX_OUTAGES);
-let (slow, latencies) = log.slow_replies(MAX_EVENTS);
-let (lossy, losses_in_periods): (Vec<_>, Vec<_>) = log.lossy_periods().into_iter().take(MAX_EVENTS).unzip();
-let single_losses = other_losses - losses_in_periods.iter().sum::<usize>();
-// One more loss is counted, so that no result relies on every single heartbeat.
-let loss = precise_number(one_way_loss(single_losses + 1, log.round_trips().count()));
-text += &format!("latency = {}\n", distribution(&latencies));
-text += &format!("loss = {loss}\nsingle_losses = {single_losses}\n");
-replays.push((log.file.clone(), log.duration, [outages, slow, lossy].map(with_few_sources).concat()));
-} else { text += "loss = 0.0001 # not measured: as in a cloud zone\nsingle_losses = 0\n"; }
-if let Some(log) = &self.pauses {
-let long = log.entries.iter().filter(|pause| pause.length > SHORT_PAUSE_SECONDS).count();
-let pauses = log.longest(long.clamp(DESCRIBED_EVENTS, MAX_EVENTS));
-replays.push((log.file.clone(), log.duration, with_few_sources(pauses))); }
+            let (outages, other_losses) = log.outages(MAX_OUTAGES);
+            let (slow, latencies) = log.slow_replies(MAX_EVENTS);
+            let (lossy, losses_in_periods): (Vec<_>, Vec<_>) =
+                log.lossy_periods().into_iter().take(MAX_EVENTS).unzip();
+            let single_losses = other_losses - losses_in_periods.iter().sum::<usize>();
+            // One more loss is counted, so that no result relies on every single heartbeat.
+            let loss = precise_number(one_way_loss(single_losses + 1, log.round_trips().count()));
+            text += &format!("latency = {}\n", distribution(&latencies));
+            text += &format!("loss = {loss}\nsingle_losses = {single_losses}\n");
+            replays.push((
+                log.file.clone(),
+                log.duration,
+                [outages, slow, lossy].map(with_few_sources).concat(),
+            ));
+        } else {
+            text += "loss = 0.0001 # not measured: as in a cloud zone\nsingle_losses = 0\n";
+        }
+        if let Some(log) = &self.pauses {
+            let long = log.entries.iter().filter(|pause| pause.length > SHORT_PAUSE_SECONDS).count();
+            let pauses = log.longest(long.clamp(DESCRIBED_EVENTS, MAX_EVENTS));
+            replays.push((log.file.clone(), log.duration, with_few_sources(pauses)));
+        }
         if let Some((start, duration)) = self.common_period() {
             let events = replays.into_iter().flat_map(|(_, _, events)| events);
             replays = vec![(self.files(), duration, events.filter_map(|event| event.since(start)).collect())];
@@ -108,20 +121,21 @@ impl LogEvent {
 
 /// Keeps the sources only of the worst events.
 fn with_few_sources(mut events: Vec<LogEvent>) -> Vec<LogEvent> {
-events.sort_by(|a, b| b.severity().total_cmp(&a.severity()));
-events.iter_mut().skip(DESCRIBED_EVENTS).for_each(|event| event.source.clear());
-events }
+    events.sort_by(|a, b| b.severity().total_cmp(&a.severity()));
+    events.iter_mut().skip(DESCRIBED_EVENTS).for_each(|event| event.source.clear());
+    events
+}
 
 /// A fault that replays events, as TOML.
 pub(super) fn replay(name: &str, nodes: &str, period: f64, mut events: Vec<LogEvent>) -> String {
     events.sort_by(|a, b| a.start.at.total_cmp(&b.start.at));
     let row = |event: &LogEvent| {
-let (at, length) = (duration(event.start.at.min(period)), duration(event.length));
-let mut keys = vec![format!("kind = \"{}\", at = {at}, for = {length}", event.kind.word())];
-keys.extend(event.delay.map(|delay| format!("delay = {}", duration(delay))));
-keys.extend(event.loss.map(|loss| format!("loss = {loss:.6}")));
-keys.extend((!event.source.is_empty()).then(|| format!("source = {}", quoted(&event.source))));
-format!("{{ {} }}", keys.join(", "))
+        let (at, length) = (duration(event.start.at.min(period)), duration(event.length));
+        let mut keys = vec![format!("kind = \"{}\", at = {at}, for = {length}", event.kind.word())];
+        keys.extend(event.delay.map(|delay| format!("delay = {}", duration(delay))));
+        keys.extend(event.loss.map(|loss| format!("loss = {loss:.6}")));
+        keys.extend((!event.source.is_empty()).then(|| format!("source = {}", quoted(&event.source))));
+        format!("{{ {} }}", keys.join(", "))
     };
     format!(
         "\n[[faults]]\nname = {}\nkind = \"replay\"\nnodes = \"{nodes}\"\nperiod = {}\nevents = {}\n",
@@ -134,9 +148,11 @@ format!("{{ {} }}", keys.join(", "))
 /// A distribution that has the quantiles of these sorted latencies, and is uniform between them.
 fn distribution(latencies: &[f64]) -> String {
     const LEVELS: [f64; 9] = [0.0, 0.1, 0.5, 0.9, 0.97, 0.99, 0.997, 0.999, 1.0];
-    let quantile = |level: f64| duration(latencies[libm::ceil(level * (latencies.len() - 1) as f64) as usize]);
+    let quantile =
+        |level: f64| duration(latencies[libm::ceil(level * (latencies.len() - 1) as f64) as usize]);
     let part = |levels: &[f64]| {
-        let (weight, min, max) = (precise_number(levels[1] - levels[0]), quantile(levels[0]), quantile(levels[1]));
+        let (weight, min, max) =
+            (precise_number(levels[1] - levels[0]), quantile(levels[0]), quantile(levels[1]));
         match min == max {
             true => format!("{{ weight = {weight}, kind = \"constant\", value = {min} }}"),
             false => format!("{{ weight = {weight}, kind = \"uniform\", min = {min}, max = {max} }}"),

@@ -100,7 +100,14 @@ impl<T> Log<T> {
             None => format!("after {}", crate::numbers::short_duration(start.at)),
         };
         let line = start.line.map_or(String::new(), |line| format!(" line {line}"));
-        LogEvent { kind, start, length, delay: None, loss: None, source: format!("{when} ({cause}, {}{line})", self.file) }
+        LogEvent {
+            kind,
+            start,
+            length,
+            delay: None,
+            loss: None,
+            source: format!("{when} ({cause}, {}{line})", self.file),
+        }
     }
 }
 

@@ -22,9 +22,10 @@ pub struct Pause {
 impl PauseLog {
     /// Reads the log of a Java virtual machine, or the result of a Prometheus range query.
     pub fn read(file: &str, text: &str) -> Result<PauseLog, FileError> {
-        let log = if prometheus::is_result(text) { prometheus::pauses(file, text)? } else { jvm::read(file, text) };
+        let log =
+            if prometheus::is_result(text) { prometheus::pauses(file, text)? } else { jvm::read(file, text) };
         if log.entries.is_empty() {
-            let help = "start Java with -Xlog:gc,safepoint:file=gc.log:time, or Java 8 with -Xloggc:gc.log";
+            let help = "start Java with -Xlog:gc*,safepoint:file=gc.log:time, or Java 8 with -Xloggc:gc.log";
             return Err(file_error(file, "holds no pauses", help));
         }
         Ok(log)

@@ -105,7 +105,9 @@ impl Session {
         if self.entries.is_empty() && !(1..1000).contains(&distance) {
             self.first_sequence = Some(sequence);
         }
-        let Ok(index) = usize::try_from(self.entries.len() as i64 + self.distance_to(sequence)) else { return };
+        let Ok(index) = usize::try_from(self.entries.len() as i64 + self.distance_to(sequence)) else {
+            return;
+        };
         self.add_losses_until(index + 1, entry.line);
         if self.entries[index].round_trip.is_none() && (entry.round_trip.is_some() || entry.is_damaged) {
             self.entries[index] = entry;
@@ -163,7 +165,8 @@ impl Session {
         if self.first_sequence.is_some() {
             return (vec![1.0; self.entries.len()], "It has no times: one ping a second is assumed.");
         }
-        let interval = |entry: &Entry| entry.round_trip.map_or(SECONDS_PER_WINDOWS_LOSS, |time| time.max(1.0));
+        let interval =
+            |entry: &Entry| entry.round_trip.map_or(SECONDS_PER_WINDOWS_LOSS, |time| time.max(1.0));
         let note = "It has no times: one ping a second is assumed, and 5 s for each lost one, as on Windows.";
         (self.entries.iter().map(interval).collect(), note)
     }
@@ -185,7 +188,8 @@ impl Session {
             Some(sent_at(&self.entries[*first])?.plus(-intervals[..*first].iter().sum::<f64>()))
         });
         for (entry, interval) in self.entries.iter().zip(intervals) {
-            let sent = Position { at: log.duration, time: sent_at(entry).or(next_time), line: Some(entry.line) };
+            let sent =
+                Position { at: log.duration, time: sent_at(entry).or(next_time), line: Some(entry.line) };
             if !entry.is_damaged {
                 log.entries.push(Ping { sent, interval, round_trip: entry.round_trip });
             }
@@ -211,7 +215,8 @@ fn round_trip(line: &str) -> Option<f64> {
 /// Whether a line is a reply of the host, and not an error message of a router.
 fn is_reply(line: &str) -> bool {
     let is_error = |rest: &str| rest.contains(char::is_uppercase);
-    line.contains("bytes=") || after(line, " bytes from ").is_some_and(|rest| !after(rest, ": ").is_some_and(is_error))
+    line.contains("bytes=")
+        || after(line, " bytes from ").is_some_and(|rest| !after(rest, ": ").is_some_and(is_error))
 }
 
 /// Windows reports a lost ping in a sentence, in any language. Its other lines have no full stop, or are indented.
@@ -226,7 +231,8 @@ fn stamp(line: &str) -> Option<Stamp> {
         return Some(Stamp::Date(time));
     }
     // A clock with 12 hours would jump.
-    let mut words = line.split_whitespace().take(4).filter(|_| !line.contains(" AM") && !line.contains(" PM"));
+    let mut words =
+        line.split_whitespace().take(4).filter(|_| !line.contains(" AM") && !line.contains(" PM"));
     words.find_map(|word| {
         let text = word.contains(':').then(|| format!("1970-01-01 {word}"))?;
         Some(Stamp::TimeOfDay(Timestamp::leading(&text, 0.0)?.0.unix))

@@ -71,10 +71,19 @@ fn read_series(file: &str, text: &str) -> Result<Vec<Series>, FileError> {
 }
 
 /// The series of the first of these metrics that the result contains, by machine.
-fn select<'a, T>(all: &'a [Series], names: &[&str], log: &mut Log<T>) -> Result<Vec<Vec<&'a Series>>, FileError> {
+fn select<'a, T>(
+    all: &'a [Series],
+    names: &[&str],
+    log: &mut Log<T>,
+) -> Result<Vec<Vec<&'a Series>>, FileError> {
     let usable = || all.iter().filter(|series| ["", "rtt"].contains(&series.label("phase")));
-    let Some(name) = names.iter().chain(&[""]).find(|name| usable().any(|series| series.name() == **name)) else {
-        return Err(file_error(&log.file, "holds no suitable series", &format!("query {}", names.join(" or "))));
+    let Some(name) = names.iter().chain(&[""]).find(|name| usable().any(|series| series.name() == **name))
+    else {
+        return Err(file_error(
+            &log.file,
+            "holds no suitable series",
+            &format!("query {}", names.join(" or ")),
+        ));
     };
     if name.is_empty() {
         log.notes.push(format!("Its series have no name: they are read as {}.", names[0]));
@@ -100,8 +109,10 @@ fn period_of(machine: &[&Series]) -> Option<[Timestamp; 2]> {
 pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
     let (all, mut log, mut missing) = (read_series(file, text)?, PingLog::new(file), 0.0);
     let mut has_guessed = false;
-    for series in select(&all, &["probe_icmp_duration_seconds", "probe_duration_seconds"], &mut log)?.concat() {
-        let success = all.iter().find(|other| other.name() == "probe_success" && other.machine() == series.machine());
+    for series in select(&all, &["probe_icmp_duration_seconds", "probe_duration_seconds"], &mut log)?.concat()
+    {
+        let success =
+            all.iter().find(|other| other.name() == "probe_success" && other.machine() == series.machine());
         let failures = success.into_iter().flat_map(Series::samples).filter(|(_, value)| *value == 0.0);
         let failures = sorted(failures.map(|(time, _)| time));
         let timeout = probe_timeout(series).filter(|_| success.is_none() && series.label("phase").is_empty());
@@ -115,11 +126,15 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
             log.duration += interval;
         }
         if let Some([first, last]) = period_of(&[series]) {
-            missing += libm::round((last.unix - first.unix) / interval) + 1.0 - series.samples().count() as f64;
+            missing +=
+                libm::round((last.unix - first.unix) / interval) + 1.0 - series.samples().count() as f64;
         }
     }
     if has_guessed {
-        log.notes.push("The longest probes seem to have timed out and count as lost; add probe_success to be sure.".into());
+        log.notes.push(
+            "The longest probes seem to have timed out and count as lost; add probe_success to be sure."
+                .into(),
+        );
     }
     if missing > 0.0 {
         log.notes.push(format!("Skipped {}.", counted(missing, "missing sample")));
@@ -162,7 +177,10 @@ pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
     }
     log.entries.sort_by(|a, b| a.start.at.total_cmp(&b.start.at));
     log.notes.push(match is_sum {
-        true => format!("All pauses within {} count as one; jvm_gc_pause_seconds_max is more exact.", short_duration(step)),
+        true => format!(
+            "All pauses within {} count as one; jvm_gc_pause_seconds_max is more exact.",
+            short_duration(step)
+        ),
         false => format!("It shows at most one pause of each kind in {}.", short_duration(step)),
     });
     Ok(log)

@@ -34,7 +34,8 @@ pub struct Ping {
 impl PingLog {
     /// Reads the output of `ping`, or the result of a Prometheus range query.
     pub fn read(file: &str, text: &str) -> Result<PingLog, FileError> {
-        let log = if prometheus::is_result(text) { prometheus::pings(file, text)? } else { ping::read(file, text) };
+        let log =
+            if prometheus::is_result(text) { prometheus::pings(file, text)? } else { ping::read(file, text) };
         if log.round_trips().next().is_none() {
             let help = "expected lines such as: 64 bytes from 192.0.2.1: icmp_seq=1 ttl=57 time=12.3 ms";
             return Err(file_error(file, "holds no replies of a ping", help));
@@ -107,12 +108,16 @@ impl PingLog {
 
     /// At most `limit` slow replies, and the latencies of all other replies in ascending order.
     pub(super) fn slow_replies(&self, limit: usize) -> (Vec<LogEvent>, Vec<f64>) {
-        let (usual, interval, mut times) = (self.usual_round_trip(), self.interval(), sorted(self.round_trips()));
+        let (usual, interval, mut times) =
+            (self.usual_round_trip(), self.interval(), sorted(self.round_trips()));
         let threshold = times[(times.len() - 1).saturating_sub(limit)].max(usual + SLOW_SECONDS);
         let event = |ping: &Ping| {
             let time = ping.round_trip.filter(|time| *time > threshold)?;
             let cause = format!("reply after {}", short_duration(time));
-            Some(LogEvent { delay: Some(time - usual), ..self.event(ReplayKind::Delay, ping.sent, interval, &cause) })
+            Some(LogEvent {
+                delay: Some(time - usual),
+                ..self.event(ReplayKind::Delay, ping.sent, interval, &cause)
+            })
         };
         times.retain(|time| *time <= threshold);
         // An unusual delay may all be in one direction.
@@ -136,8 +141,12 @@ impl PingLog {
                 longest.source
             ),
         };
-let periods = match self.lossy_periods().len() { 0 => String::new(), count => format!(" Losses were frequent in {}.", counted(count as f64, "period")), };
-format!("{} pings in {}. {losses}{periods} Round trip: p50 {}, max {}.",
+        let periods = match self.lossy_periods().len() {
+            0 => String::new(),
+            count => format!(" Losses were frequent in {}.", counted(count as f64, "period")),
+        };
+        format!(
+            "{} pings in {}. {losses}{periods} Round trip: p50 {}, max {}.",
             self.entries.len(),
             short_duration(self.duration),
             short_duration(self.usual_round_trip()),

@@ -24,8 +24,7 @@ use crate::numbers;
 pub use crate::numbers::{format_number, format_seconds, precise_number};
 pub use comparison::page::{ComparisonPageTexts, comparison_page};
 pub use comparison::{
-    ComparedScenario, comparison_text, write_comparison,
-    write_differences_csv, write_differences_json,
+    ComparedScenario, comparison_text, write_comparison, write_differences_csv, write_differences_json,
 };
 pub use expectations::{ExpectationResult, check_expectation};
 pub use explanation::Explanation;

@@ -213,7 +213,7 @@ fn comparison_page_describes_differences_from_the_first_scenario() {
     let scenarios = [scenario(&[]), scenario(&["name='slow'", "detector.timeout='6s'"])];
     let compared: Vec<ComparedScenario> =
         scenarios.iter().map(|scenario| ComparedScenario::of(scenario, &runs(scenario).0)).collect();
-    let texts = ComparisonPageTexts { command: "hbsim compare".to_owned(), conditions: None };
+    let texts = ComparisonPageTexts { command: "hbsim compare".to_owned() };
     let page = comparison_page(&compared, texts);
     assert!(page.headline.starts_with("small detects crashes fastest"), "{}", page.headline);
     let differences = section(&page, "Comparison with small");

@@ -49,9 +49,10 @@ impl Experiment {
         let sets: Vec<String> = self.values("--set").map(str::to_owned).collect();
         let number = |option| self.values(option).next().and_then(|number| number.parse().ok());
         let mut document = Document::parse(&scenario.name, &scenario.text)?;
-if let Some((name, text)) = self.values("--in").zip(self.values("conditions")).next() {
-use_conditions_file(&mut document, name, text)?; }
-let replications = number("--replications").and_then(|number| u32::try_from(number).ok());
+        if let Some((name, text)) = self.values("--in").zip(self.values("conditions")).next() {
+            use_conditions_file(&mut document, name, text)?;
+        }
+        let replications = number("--replications").and_then(|number| u32::try_from(number).ok());
         document.apply_arguments(&sets, number("--seed"), replications)?;
         Ok(document)
     }

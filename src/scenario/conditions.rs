@@ -114,13 +114,18 @@ impl Scenario {
             }
             None => delivery.can_lose_messages() || delivery.latency.tail(QUIET_SECONDS) > 0.001,
         };
-        let has_faults = self.own_faults().iter().any(|fault| !fault.is_crash() && !self.has_no_effect(fault));
+        let has_faults =
+            self.own_faults().iter().any(|fault| !fault.is_crash() && !self.has_no_effect(fault));
         let own = match (self.network.deliveries().any(is_own), has_faults) {
             (true, true) => "network and faults",
             (true, false) => "network",
             (false, true) => "faults",
             (false, false) => {
-                return self.conditions.as_ref().map_or("on a quiet network", |conditions| &conditions.about).to_owned();
+                return self
+                    .conditions
+                    .as_ref()
+                    .map_or("on a quiet network", |conditions| &conditions.about)
+                    .to_owned();
             }
         };
         match self.conditions.as_ref().filter(|conditions| conditions.name != "quiet") {
@@ -135,7 +140,11 @@ impl FromValue<FaultReadContext<'_>> for LatencyDistribution {
         <LatencyDistribution as FromValue<FileLoader>>::value_type()
     }
 
-    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &FaultReadContext<'_>) -> Option<Self> {
+    fn from_value(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        context: &FaultReadContext<'_>,
+    ) -> Option<Self> {
         position.read(value, context.loader)
     }
 }

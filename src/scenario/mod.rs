@@ -153,8 +153,8 @@ impl Scenario {
             report_unexpected_sweep(document, &diagnostics);
             return Err(document.render(diagnostics));
         }
-let document = &*parameters::resolve(document)?;
-let loader = loader.into();
+        let document = &*parameters::resolve(document)?;
+        let loader = loader.into();
         let scenario = read_document(document, "the scenario", &diagnostics, |table| {
             Scenario::read_from(table, document, &loader)
         });
@@ -191,8 +191,13 @@ let loader = loader.into();
                 <VerdictConfig as FromValue<bool>>::value_type(),
                 none.clone(),
             )
-.with("conditions", "How the network and the processes behave.", Conditions::name_or_table(), none.clone())
-.with("network", "Latency and packet loss.", ValueType::Table(NetworkConfig::table), none.clone())
+            .with(
+                "conditions",
+                "How the network and the processes behave.",
+                Conditions::name_or_table(),
+                none.clone(),
+            )
+            .with("network", "Latency and packet loss.", ValueType::Table(NetworkConfig::table), none.clone())
             .with(
                 "faults",
                 "What goes wrong.",
@@ -200,9 +205,14 @@ let loader = loader.into();
                 none.clone(),
             )
             .with("expect", "Goals for the result.", list(<Expectation as Table>::declaration), none.clone())
-.with("parameters", "The settings of a real system.", list(<Parameter as Table>::declaration), none.clone())
-.with("rules", "Limits for these settings.", list(<Rule as Table>::declaration), none.clone())
-.with("sweep", "Values to try.", ValueType::Settings, none)
+            .with(
+                "parameters",
+                "The settings of a real system.",
+                list(<Parameter as Table>::declaration),
+                none.clone(),
+            )
+            .with("rules", "Limits for these settings.", list(<Rule as Table>::declaration), none.clone())
+            .with("sweep", "Values to try.", ValueType::Settings, none)
     }
 
     fn read_from(table: &mut TableReader<'_>, document: &Document, loader: &FileLoader) -> Option<Scenario> {
@@ -244,17 +254,21 @@ let loader = loader.into();
             duration: keys.as_ref().map_or(Span::LONGEST, |keys| keys.duration),
             loader,
         };
-let conditions = table.entry("conditions").and_then(|entry| Conditions::read_name_or_table(&entry.value, &table.position("conditions"), &context));
-let delivery = conditions.as_ref().map_or(DeliveryConfig::LOCAL_NETWORK, Conditions::delivery);
-let network = table.table_or_defaults("network", |table| {
+        let conditions = table.entry("conditions").and_then(|entry| {
+            Conditions::read_name_or_table(&entry.value, &table.position("conditions"), &context)
+        });
+        let delivery = conditions.as_ref().map_or(DeliveryConfig::LOCAL_NETWORK, Conditions::delivery);
+        let network = table.table_or_defaults("network", |table| {
             let kind = topology.as_ref().map(TopologyConfig::kind);
             NetworkConfig::read_for(table, &context, kind.zip(properties.as_ref()), &delivery)
         });
         let mut faults = table.tables("faults", |table| FaultConfig::read(table, &context));
-faults.extend(conditions.iter().flat_map(|conditions| &conditions.faults).map(|named| named.fault.clone()));
-let expectations = table.tables("expect", |table| Expectation::read(table, &()));
-let (parameters, rules) = parameters::read_tables(table, document);
-// `[sweep]` is removed before a scenario is read. It is requested here for suggestions.
+        faults.extend(
+            conditions.iter().flat_map(|conditions| &conditions.faults).map(|named| named.fault.clone()),
+        );
+        let expectations = table.tables("expect", |table| Expectation::read(table, &()));
+        let (parameters, rules) = parameters::read_tables(table, document);
+        // `[sweep]` is removed before a scenario is read. It is requested here for suggestions.
         table.entry("sweep");
         let ScenarioKeys { name, about, notice, r#try, seed, duration, warmup, replications } = keys?;
         Some(Scenario {
@@ -270,10 +284,13 @@ let (parameters, rules) = parameters::read_tables(table, document);
             topology: topology?,
             detector: detector?,
             verdict: verdict?,
-            network: network?, conditions,
+            network: network?,
+            conditions,
             faults,
             expectations,
-parameters, rules, files: Vec::new(),
+            parameters,
+            rules,
+            files: Vec::new(),
         })
     }
 

@@ -91,7 +91,8 @@ impl NetworkConfig {
     pub(super) fn read_for(
         table: &mut TableReader<'_>,
         nodes: &FaultReadContext<'_>,
-        topology: Option<(&str, &Properties)>, default: &DeliveryConfig,
+        topology: Option<(&str, &Properties)>,
+        default: &DeliveryConfig,
     ) -> Option<NetworkConfig> {
         let context = NetworkReadContext { nodes, topology, default, default_is_valid: true };
         let delivery = DeliveryConfig::read(table, &context);

@@ -3,6 +3,9 @@
 //! The keys of the scenario decide what is simulated. The value of a parameter is calculated from them. Setting a
 //! parameter sets the keys that depend on it.
 
+#[cfg(test)]
+mod tests;
+
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
@@ -11,8 +14,8 @@ use serde::{Deserialize, Serialize};
 use super::{Description, Scenario};
 use crate::config::formula::{Formula, FormulaValue, PathLookup};
 use crate::config::{
-    Diagnostics, Document, SourceLocation, Table, TableReader, Value, ValueKind, Word, closest_match, default, optional,
-    parse_path, printable, read_document, required,
+    self, Diagnostics, Document, SourceLocation, Table, TableReader, Value, ValueKind, Word, closest_match,
+    optional, parse_path, printable, read_document, required,
 };
 use crate::engine::time::Span;
 use crate::numbers::precise_number;
@@ -29,7 +32,7 @@ crate::table! {
         /// Its default in the system.
         pub default: f64 = required("45000"),
         /// Its values are multiples of this.
-        pub step: f64 = default(1.0).above(0),
+        pub step: f64 = config::default(1.0).above(0),
         /// Its lowest value.
         pub min: Option<f64> = optional().or("`step`"),
         /// Its highest value.
@@ -38,7 +41,7 @@ crate::table! {
         equals: Formula = required("detector.timeout"),
         /// Other keys that depend on parameters.
         #[serde(skip_serializing_if = "Vec::is_empty")]
-        sets: Vec<DependentKey> = default(Vec::new()),
+        sets: Vec<DependentKey> = config::default(Vec::new()),
         /// Its line in the configuration of the system. `{}` stands for the number.
         line: Description = required("session.timeout.ms={}"),
         /// Where this line belongs.
@@ -89,7 +92,8 @@ struct Values<'a>(BTreeMap<&'a str, FormulaValue>);
 
 impl<'a> Values<'a> {
     fn of(parameters: &'a [Parameter]) -> Values<'a> {
-        let named = |parameter: &'a Parameter| Some((parameter.name.as_str(), parameter.with_unit(parameter.value?)));
+        let named =
+            |parameter: &'a Parameter| Some((parameter.name.as_str(), parameter.with_unit(parameter.value?)));
         Values(parameters.iter().filter_map(named).collect())
     }
 }
@@ -139,10 +143,15 @@ impl Parameter {
 
     /// The number that the user wrote, or what is wrong with it.
     fn accept(&self, written: &Value) -> Result<f64, String> {
-        let number = written.lookup(&[]).and_then(|value| self.without_unit(&value)).filter(|number| number.is_finite());
+        let number = written
+            .lookup(&[])
+            .and_then(|value| self.without_unit(&value))
+            .filter(|number| number.is_finite());
         let (min, max) = (self.min.unwrap_or(self.step), self.max.unwrap_or(f64::INFINITY));
         let expected = match number {
-            _ if self.value.is_none() => return Err(format!("`{}` has no effect: the scenario lacks its keys", self.name)),
+            _ if self.value.is_none() => {
+                return Err(format!("`{}` has no effect: the scenario lacks its keys", self.name));
+            }
             None if self.unit.is_some() => "a number or a duration".to_owned(),
             None => "a number".to_owned(),
             Some(number) if number < min => format!("at least {}", self.format(min)),
@@ -169,12 +178,17 @@ pub(super) fn read_tables(table: &mut TableReader<'_>, document: &Document) -> (
 
 /// Reports formulas that cannot be calculated with the defaults.
 fn check_formulas(parameters: &[Parameter], rules: &[Rule], diagnostics: &Diagnostics) {
-    let defaults = Values(parameters.iter().map(|one| (one.name.as_str(), one.with_unit(one.default))).collect());
+    let defaults =
+        Values(parameters.iter().map(|one| (one.name.as_str(), one.with_unit(one.default))).collect());
     let of_keys = parameters.iter().flat_map(|parameter| &parameter.sets).map(|dependent| &dependent.to);
     for formula in of_keys.chain(rules.iter().map(|rule| &rule.when)) {
         if let Some(unknown) = formula.paths.iter().find(|path| defaults.lookup(&path.steps).is_none()) {
             let help = format!("the parameters are {}", names(parameters));
-            diagnostics.add(&formula.source.location_of(&unknown.span), "this is not a parameter", Some(help));
+            diagnostics.add(
+                &formula.source.location_of(&unknown.span),
+                "this is not a parameter",
+                Some(help),
+            );
         } else if let Err(error) = formula.evaluate(&defaults) {
             diagnostics.add(&formula.source.location_of(&error.span), error.reason, error.help);
         }
@@ -187,10 +201,15 @@ fn names(parameters: &[Parameter]) -> String {
 
 /// Replaces the parameters that a document sets by the keys that depend on them.
 pub(super) fn resolve(original: &Document) -> Result<Cow<'_, Document>, String> {
-if original.root().get(&["parameters".to_owned()]).is_none() { return Ok(Cow::Borrowed(original)); }
-// Errors in these tables are reported when the whole scenario is read.
-let tables = read_document(original, "", &Diagnostics::default(), |table| { table.ignore_unknown_keys(); Some(read_tables(table, original)) });
-let (mut parameters, rules) = tables.unwrap_or_default();
+    if original.root().get(&["parameters".to_owned()]).is_none() {
+        return Ok(Cow::Borrowed(original));
+    }
+    // Errors in these tables are reported when the whole scenario is read.
+    let tables = read_document(original, "", &Diagnostics::default(), |table| {
+        table.ignore_unknown_keys();
+        Some(read_tables(table, original))
+    });
+    let (mut parameters, rules) = tables.unwrap_or_default();
     let (mut document, diagnostics) = (original.clone(), Diagnostics::default());
     let mut origins: BTreeMap<String, SourceLocation> = BTreeMap::new();
     for parameter in &mut parameters {
@@ -208,7 +227,8 @@ let (mut parameters, rules) = tables.unwrap_or_default();
     }
     report_misspelt(&document, &parameters, &diagnostics);
     let values = Values::of(&parameters);
-    let origin_in = |formula: &Formula| formula.paths.iter().find_map(|path| origins.get(&path.steps.join(".")));
+    let origin_in =
+        |formula: &Formula| formula.paths.iter().find_map(|path| origins.get(&path.steps.join(".")));
     for rule in rules.iter().filter(|rule| rule.applies_to(&values)) {
         if let Some((origin, error)) = origin_in(&rule.when).zip(rule.error.as_ref()) {
             diagnostics.add(origin, &error.0, Some("change one of these parameters".to_owned()));
@@ -220,7 +240,8 @@ let (mut parameters, rules) = tables.unwrap_or_default();
             Some(Value { origin: SourceLocation::Argument(_), .. }) => Ok(()),
             _ => document.insert(&steps, Value { kind: value.into_toml()?, origin: origin.clone() }, origin),
         });
-        inserted.unwrap_or_else(|reason| diagnostics.add(origin, format!("{}: {reason}", printable(key)), None));
+        inserted
+            .unwrap_or_else(|reason| diagnostics.add(origin, format!("{}: {reason}", printable(key)), None));
     };
     for parameter in &parameters {
         if let Some((key, origin)) = parameter.equals.as_path().zip(origins.get(&parameter.name)) {
@@ -230,7 +251,9 @@ let (mut parameters, rules) = tables.unwrap_or_default();
             match (origin_in(to), to.evaluate(&values)) {
                 (None, _) => {}
                 (Some(origin), Ok(Some(value))) => set(key, value, origin),
-                (Some(origin), _) => diagnostics.add(origin, format!("{} cannot be calculated", printable(key)), None),
+                (Some(origin), _) => {
+                    diagnostics.add(origin, format!("{} cannot be calculated", printable(key)), None)
+                }
             }
         }
     }
@@ -254,7 +277,11 @@ fn report_misspelt(document: &Document, parameters: &[Parameter], diagnostics: &
             Some(meant) => format!("did you mean `{meant}`?"),
             None => format!("use {}, or a path such as topology.interval", names(parameters)),
         };
-        diagnostics.add(&entry.key, format!("`{}` is not a parameter of this system", printable(&name)), Some(help));
+        diagnostics.add(
+            &entry.key,
+            format!("`{}` is not a parameter of this system", printable(&name)),
+            Some(help),
+        );
     }
 }
 
@@ -262,7 +289,8 @@ impl Scenario {
     /// The parameters that differ from their defaults: `node-monitor-grace-period: 50s → 20s`.
     pub fn changed_parameters(&self) -> Vec<String> {
         let change = |parameter: &Parameter| {
-            let [before, after] = [parameter.default, parameter.changed_value()?].map(|value| parameter.format(value));
+            let [before, after] =
+                [parameter.default, parameter.changed_value()?].map(|value| parameter.format(value));
             Some(format!("{}: {before} → {after}", parameter.name))
         };
         self.parameters.iter().filter_map(change).collect()

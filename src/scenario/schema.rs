@@ -3,10 +3,10 @@
 use serde_json::{Value, json};
 
 use super::{Conditions, Scenario};
-use crate::config::{Document, Table};
 use crate::config::schema::{
     allowed_keys, definitions, duration_pattern, has_kind, reference, required_keys,
 };
+use crate::config::{Document, Table};
 use crate::topologies::TopologyConfig;
 
 /// The schema of a scenario file, as JSON.
@@ -40,8 +40,8 @@ pub fn conditions_schema() -> String {
     let declaration = Conditions::declaration();
     let mut schema = allowed_keys(&declaration);
     schema["required"] = required_keys(&declaration)["required"].take();
-schema["definitions"] = Value::Object(definitions(&declaration));
-with_header(schema, "conditions", "hbsim conditions")
+    schema["definitions"] = Value::Object(definitions(&declaration));
+    with_header(schema, "conditions", "hbsim conditions")
 }
 
 fn with_header(mut schema: Value, id: &str, title: &str) -> String {

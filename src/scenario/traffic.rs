@@ -18,7 +18,9 @@ impl Scenario {
             suggestion: String::new(),
             detector: DetectorConfig::disabled(),
             verdict: VerdictConfig { policy: None, flap_within: Span::ZERO },
-            expectations: Vec::new(), parameters: Vec::new(), rules: Vec::new(),
+            expectations: Vec::new(),
+            parameters: Vec::new(),
+            rules: Vec::new(),
             ..self.clone()
         };
         let mut text = without_detection.to_resolved_toml().ok()?;

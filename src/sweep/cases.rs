@@ -48,10 +48,7 @@ pub(super) fn read_sweep_cases(
 }
 
 /// Reads `cases`, a table with one table for each case, in the order of the file.
-fn read_cases(
-    entry: &TableEntry,
-    diagnostics: &Diagnostics,
-) -> Vec<NamedCase> {
+fn read_cases(entry: &TableEntry, diagnostics: &Diagnostics) -> Vec<NamedCase> {
     let example = || Some(EXAMPLE.to_owned());
     let ValueKind::Table(entries) = &entry.value.kind else {
         let reason = format!("`cases` must be a table of named cases, found {}", entry.value.kind.describe());
@@ -71,11 +68,7 @@ fn read_cases(
     named.into_iter().filter_map(read).collect()
 }
 
-fn read_case(
-    name: &str,
-    entry: &TableEntry,
-    diagnostics: &Diagnostics,
-) -> Option<NamedCase> {
+fn read_case(name: &str, entry: &TableEntry, diagnostics: &Diagnostics) -> Option<NamedCase> {
     if name.trim().is_empty() || name.contains(char::is_control) {
         let help = "use a short name, such as \"GC pauses\"";
         diagnostics.add(&entry.key, "this is not a valid name for a case", Some(help.to_owned()));
@@ -87,11 +80,7 @@ fn read_case(
 }
 
 /// Reads a table from paths to values. `what` names it in error messages.
-fn read_settings(
-    entry: &TableEntry,
-    what: &str,
-    diagnostics: &Diagnostics,
-) -> Option<Vec<PathSetting>> {
+fn read_settings(entry: &TableEntry, what: &str, diagnostics: &Diagnostics) -> Option<Vec<PathSetting>> {
     let ValueKind::Table(entries) = &entry.value.kind else {
         let reason = format!("{what} must be a table, found {}", entry.value.kind.describe());
         diagnostics.add(&entry.key, reason, Some(EXAMPLE.to_owned()));

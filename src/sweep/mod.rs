@@ -12,12 +12,12 @@ mod ranges;
 mod reading;
 
 use super::scenario::Scenario;
+use crate::config::formula::Formula;
 use crate::config::{Diagnostics, Document, InputFiles, printable};
 pub use arguments::split_axes;
 use axis::CellSetting;
 pub use axis::SweepAxis;
 pub use cells::SweepCells;
-use crate::config::formula::Formula;
 use reading::SweepPurpose;
 
 /// The axes of a sweep, and the conditions that select cells from all combinations.

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::axis::{SweepAxis, is_detection_setting, normalized};
-use crate::config::formula::Formula;
 use super::{Sweep, cases, ranges};
+use crate::config::formula::Formula;
 use crate::config::{
     Diagnostics, Document, SourceLocation, TableEntry, Value, ValueKind, parse_path, printable,
 };

@@ -165,9 +165,9 @@ fn report_of_a_comparison_or_of_several_results_folders() {
 
 #[test]
 fn report_of_a_comparison_under_conditions() {
-let (folder, file) = folder_with_scenario("reports-conditions");
-let compare = ["compare", utf8(&file), "leader-tight", "--replications", "3", "--in", "zone"];
-report_of(&folder, &compare);
+    let (folder, file) = folder_with_scenario("reports-conditions");
+    let compare = ["compare", utf8(&file), "leader-tight", "--replications", "3", "--in", "zone"];
+    report_of(&folder, &compare);
     // The results can be replaced, but not if a file of the user is among them.
     report_of(&folder, &compare);
     let (out, mine) = (folder.join("out"), folder.join("out/mine.txt"));

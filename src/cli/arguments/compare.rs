@@ -37,7 +37,8 @@ impl CompareArguments {
     pub(in crate::cli) fn command(&self) -> String {
         let words: Vec<&str> =
             ["hbsim", "compare"].into_iter().chain(self.scenarios.iter().map(String::as_str)).collect();
-command_line(&words, &self.overrides.options()) }
+        command_line(&words, &self.overrides.options())
+    }
 
     /// All inputs. Folders and groups are replaced by their scenarios.
     pub(in crate::cli) fn inputs(&self) -> Result<Vec<ComparisonInput>, CliError> {

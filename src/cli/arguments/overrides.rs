@@ -39,8 +39,10 @@ pub(in crate::cli) struct Overrides {
 impl Overrides {
     /// Applies the changes to a document.
     pub(in crate::cli) fn apply(&self, document: &mut Document) -> Result<(), String> {
-if let Some((name, text)) = self.conditions_file()? { use_conditions_file(document, name, &text)?; }
-document.apply_arguments(&self.sets, self.seed, self.replications)?;
+        if let Some((name, text)) = self.conditions_file()? {
+            use_conditions_file(document, name, &text)?;
+        }
+        document.apply_arguments(&self.sets, self.seed, self.replications)?;
         let Some((path, value)) = self.node_count_setting(document)? else { return Ok(()) };
         document.set_value(&self.nodes_option(), path, &value)
     }
@@ -51,17 +53,26 @@ document.apply_arguments(&self.sets, self.seed, self.replications)?;
     }
 
     fn conditions_options(&self) -> Vec<(String, String)> {
-        self.conditions.iter().map(|name| ("--in".to_owned(), name.clone())).chain(self.logs.options()).collect()
+        self.conditions
+            .iter()
+            .map(|name| ("--in".to_owned(), name.clone()))
+            .chain(self.logs.options())
+            .collect()
     }
 
     /// The files that these options name.
     pub(super) fn input_paths(&self) -> impl Iterator<Item = PathBuf> {
-        self.conditions_options().into_iter().map(|(_, file)| PathBuf::from(file)).filter(|path| path.is_file())
+        self.conditions_options()
+            .into_iter()
+            .map(|(_, file)| PathBuf::from(file))
+            .filter(|path| path.is_file())
     }
 
     /// The name and the text of the conditions, if any are given.
     fn conditions_file(&self) -> Result<Option<(&str, String)>, String> {
-        if !self.has_conditions() { return Ok(None); }
+        if !self.has_conditions() {
+            return Ok(None);
+        }
         let text = self.conditions_text.get_or_init(|| match &self.conditions {
             Some(name) => text_of_conditions(name),
             None => Ok(self.logs.read()?.to_conditions()),
@@ -87,7 +98,7 @@ document.apply_arguments(&self.sets, self.seed, self.replications)?;
         let Overrides { sets, nodes, seed, replications, .. } = self;
         let option = |name: &str, value: String| (name.to_owned(), value);
         let mut options = self.conditions_options();
-options.extend(sets.iter().map(|set| option("--set", set.clone())));
+        options.extend(sets.iter().map(|set| option("--set", set.clone())));
         options.extend(nodes.map(|nodes| option("--nodes", nodes.to_string())));
         options.extend(seed.map(|seed| option("--seed", seed.to_string())));
         options.extend(replications.map(|count| option("--replications", count.to_string())));
@@ -110,15 +121,18 @@ options.extend(sets.iter().map(|set| option("--set", set.clone())));
         {
             *nodes = ("--set".to_owned(), format!("{path}={value}"));
         }
-if let Some((name, text)) = self.conditions_file()? {
-options.retain(|(option, _)| option != "--in");
-options.extend([("--in".to_owned(), name.to_owned()), ("conditions".to_owned(), text)]); }
-Ok(options)
+        if let Some((name, text)) = self.conditions_file()? {
+            options.retain(|(option, _)| option != "--in");
+            options.extend([("--in".to_owned(), name.to_owned()), ("conditions".to_owned(), text)]);
+        }
+        Ok(options)
     }
 
     /// Whether there are no changes.
     pub(in crate::cli) fn is_empty(&self) -> bool {
-self.options().is_empty() } }
+        self.options().is_empty()
+    }
+}
 
 /// The text of a conditions file, or of built-in conditions.
 fn text_of_conditions(name: &str) -> Result<String, String> {
@@ -129,6 +143,10 @@ fn text_of_conditions(name: &str) -> Result<String, String> {
     }
     built_in::find_conditions(name).map(|conditions| conditions.text.to_owned()).ok_or_else(|| {
         let names: Vec<&str> = built_in::CONDITIONS.iter().map(BuiltIn::stem).collect();
-        format!("error: there are no conditions {}\n  = use a file, or one of {}", printable(name), names.join(", "))
+        format!(
+            "error: there are no conditions {}\n  = use a file, or one of {}",
+            printable(name),
+            names.join(", ")
+        )
     })
 }

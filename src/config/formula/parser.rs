@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use super::tokens::{Token, tokenize};
 use super::value::FormulaValue;
-use super::{FUNCTIONS, Formula, Expression, ExpressionKind, FormulaError, FormulaPath};
+use super::{Expression, ExpressionKind, FUNCTIONS, Formula, FormulaError, FormulaPath};
 use crate::config::{Value, parse_path, printable};
 
 /// The maximum depth of nested parentheses and `not`s.
@@ -91,9 +91,7 @@ impl Parser<'_> {
     }
 
     fn sum(&mut self) -> Result<Expression, FormulaError> {
-        self.left_associative(&["+", "-"], |parser| {
-            parser.left_associative(&["*", "/"], Parser::operand)
-        })
+        self.left_associative(&["+", "-"], |parser| parser.left_associative(&["*", "/"], Parser::operand))
     }
 
     /// Parses a value, a path, or an expression in parentheses.
@@ -102,13 +100,17 @@ impl Parser<'_> {
         if self.take_operator(&["-"]).is_some() {
             return self.nested(|parser| {
                 let inner = parser.operand()?;
-                let minus_one =
-                    Expression { span: start..start, kind: ExpressionKind::Value(FormulaValue::Number(-1.0)) };
+                let minus_one = Expression {
+                    span: start..start,
+                    kind: ExpressionKind::Value(FormulaValue::Number(-1.0)),
+                };
                 Ok(operation(minus_one, "*", inner))
             });
         }
-if let Some(function) = self.take_operator(&FUNCTIONS) { return self.nested(|parser| parser.arguments(function, start)); }
-if self.take_operator(&["("]).is_some() {
+        if let Some(function) = self.take_operator(&FUNCTIONS) {
+            return self.nested(|parser| parser.arguments(function, start));
+        }
+        if self.take_operator(&["("]).is_some() {
             let inner = self.nested(Parser::disjunction)?;
             let end = self.tokens.first().map_or(self.end, |(_, span)| span.end);
             return match self.take_operator(&[")"]) {

@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use super::{FUNCTIONS, FormulaError};
 use super::value::FormulaValue;
+use super::{FUNCTIONS, FormulaError};
 use crate::config::printable;
 use crate::engine::time::Span;
 
@@ -69,7 +69,10 @@ fn next_token(rest: &str) -> Result<(Token, usize), FormulaError> {
                 "not" => Token::Operator("not"),
                 "true" => Token::Value(FormulaValue::Bool(true)),
                 "false" => Token::Value(FormulaValue::Bool(false)),
-                path => FUNCTIONS.into_iter().find(|name| *name == path).map_or_else(|| Token::Path(path.to_owned()), Token::Operator),
+                path => FUNCTIONS
+                    .into_iter()
+                    .find(|name| *name == path)
+                    .map_or_else(|| Token::Path(path.to_owned()), Token::Operator),
             };
             Ok((token, length))
         }
@@ -81,7 +84,9 @@ fn next_token(rest: &str) -> Result<(Token, usize), FormulaError> {
                 FOREIGN_OPERATORS.iter().find(|(foreign, _)| rest.starts_with(foreign))
             {
                 let reason = format!("`{foreign}` is not a valid operator");
-                return Err(FormulaError::new(0..foreign.len(), reason).with_help(format!("write {operator}")));
+                return Err(
+                    FormulaError::new(0..foreign.len(), reason).with_help(format!("write {operator}"))
+                );
             }
             let length = first.len_utf8();
             let reason = format!("`{}` is not a valid operator", printable(&rest[..length]));
@@ -120,8 +125,9 @@ fn number_or_duration(rest: &str) -> Result<(Token, usize), FormulaError> {
         length += power.find(|c: char| !c.is_ascii_digit()).unwrap_or(power.len());
     } else if rest[length..].starts_with(is_unit) {
         length = duration_length(rest, digits_of);
-        let span =
-            rest[..length].parse::<Span>().map_err(|error| FormulaError::new(0..length, error.to_string()))?;
+        let span = rest[..length]
+            .parse::<Span>()
+            .map_err(|error| FormulaError::new(0..length, error.to_string()))?;
         return Ok((Token::Value(FormulaValue::Duration(span.nanos() as f64)), length));
     }
     match rest[..length].parse::<f64>() {

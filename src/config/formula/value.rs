@@ -113,9 +113,13 @@ impl FormulaValue {
     /// A number or a duration as the value of a key.
     pub(crate) fn into_toml(self) -> Result<ValueKind, String> {
         match self {
-            FormulaValue::Number(number) if number.fract() == 0.0 => Ok(ValueKind::Integer(Some(number as i64))),
+            FormulaValue::Number(number) if number.fract() == 0.0 => {
+                Ok(ValueKind::Integer(Some(number as i64)))
+            }
             FormulaValue::Number(number) => Ok(ValueKind::Float(number)),
-            FormulaValue::Duration(nanos @ 0.0..) => Ok(ValueKind::Text(Span::from_seconds(nanos / 1e9).to_string())),
+            FormulaValue::Duration(nanos @ 0.0..) => {
+                Ok(ValueKind::Text(Span::from_seconds(nanos / 1e9).to_string()))
+            }
             other => Err(format!("the result is {}", other.describe())),
         }
     }

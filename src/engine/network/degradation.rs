@@ -30,13 +30,15 @@ pub(super) struct LinkQuality {
 }
 
 impl LinkQuality {
-    const UNCHANGED: LinkQuality = LinkQuality { delivery_rate: 1.0, latency_factor: 1.0, added_latency: Span::ZERO };
+    const UNCHANGED: LinkQuality =
+        LinkQuality { delivery_rate: 1.0, latency_factor: 1.0, added_latency: Span::ZERO };
 
     /// Losses are independent, latency factors multiply.
     fn combine(self, other: LinkQuality) -> LinkQuality {
         LinkQuality {
             delivery_rate: self.delivery_rate * other.delivery_rate,
-            latency_factor: self.latency_factor * other.latency_factor, added_latency: (self.added_latency + other.added_latency).min(Span::LONGEST),
+            latency_factor: self.latency_factor * other.latency_factor,
+            added_latency: (self.added_latency + other.added_latency).min(Span::LONGEST),
         }
     }
 
@@ -47,13 +49,18 @@ impl LinkQuality {
 
     /// The latency of a message that would normally take `base`.
     pub(super) fn latency(self, base: Span) -> Span {
-        let scaled = if self.latency_factor == 1.0 { base } else { base.scaled(self.latency_factor) }; scaled + self.added_latency
+        let scaled = if self.latency_factor == 1.0 { base } else { base.scaled(self.latency_factor) };
+        scaled + self.added_latency
     }
 }
 
 impl Degradation {
     fn link_quality(&self) -> LinkQuality {
-        LinkQuality { delivery_rate: 1.0 - self.loss, latency_factor: self.latency_factor, added_latency: self.added_latency }
+        LinkQuality {
+            delivery_rate: 1.0 - self.loss,
+            latency_factor: self.latency_factor,
+            added_latency: self.added_latency,
+        }
     }
 
     /// Whether the degradation names this link.

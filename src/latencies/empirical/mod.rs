@@ -161,11 +161,23 @@ impl Format {
         let delays = match (self, column) {
             (Format::Csv, Some(column)) => rows::read_column(file, text, b',', column, unit),
             (Format::Tsv, Some(column)) => rows::read_column(file, text, b'\t', column, unit),
-(Format::Ping, _) => Ok(PingLog::read(file, text)?.round_trips().map(Span::from_seconds).collect()),
-(Format::JvmGc, _) => Ok(PauseLog::read(file, text)?.entries.iter().map(|pause| Span::from_seconds(pause.length)).collect()),
-_ => rows::read_lines(file, text, unit), }?;
-if !delays.is_empty() { return Ok(delays); }
-let (what, help) = match column { None => ("delays", "write one delay per line, such as 12.3ms"), Some(_) => ("rows", "write one row per delay"), };
+            (Format::Ping, _) => {
+                Ok(PingLog::read(file, text)?.round_trips().map(Span::from_seconds).collect())
+            }
+            (Format::JvmGc, _) => Ok(PauseLog::read(file, text)?
+                .entries
+                .iter()
+                .map(|pause| Span::from_seconds(pause.length))
+                .collect()),
+            _ => rows::read_lines(file, text, unit),
+        }?;
+        if !delays.is_empty() {
+            return Ok(delays);
+        }
+        let (what, help) = match column {
+            None => ("delays", "write one delay per line, such as 12.3ms"),
+            Some(_) => ("rows", "write one row per delay"),
+        };
         Err(DelayFileError::file(format!("{} holds no {what}", file.escape_debug()), help))
     }
 }
@@ -234,4 +246,5 @@ impl fmt::Display for Empirical {
             None => {}
         }
         write!(f, "{}", self.file.escape_debug())
-}}
+    }
+}

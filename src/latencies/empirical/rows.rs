@@ -4,16 +4,12 @@
 use csv::{ReaderBuilder, StringRecord, Trim};
 
 use super::delays::{DelayFileError, parse_delay, quoted};
-use crate::engine::time::Span;
 use super::{Column, Unit};
 use crate::config::closest_match;
+use crate::engine::time::Span;
 
 /// Reads one value per line.
-pub(super) fn read_lines(
-    file: &str,
-    text: &str,
-    unit: Option<Unit>,
-) -> Result<Vec<Span>, DelayFileError> {
+pub(super) fn read_lines(file: &str, text: &str, unit: Option<Unit>) -> Result<Vec<Span>, DelayFileError> {
     let mut delays = Vec::new();
     for (index, line) in text.lines().enumerate() {
         let line = line.trim();

@@ -5,9 +5,11 @@ use super::{Column, Empirical, Format, Unit};
 use crate::config::{Diagnostics, Document, FileLoader, InputFiles, Table, read_table};
 
 fn in_column(format: Format, text: &str, column: Column) -> Result<Vec<u64>, String> {
-match format.read_values("log", text, Some(&column), Some(Unit::Us)) {
-Ok(values) => Ok(values.iter().map(|value| value.nanos()).collect()),
-Err(DelayFileError { key, reason, help }) => Err(format!("{key}: {reason} = {help}")), } }
+    match format.read_values("log", text, Some(&column), Some(Unit::Us)) {
+        Ok(values) => Ok(values.iter().map(|value| value.nanos()).collect()),
+        Err(DelayFileError { key, reason, help }) => Err(format!("{key}: {reason} = {help}")),
+    }
+}
 
 /// The description of a distribution with these keys, where the file `log` contains `text`.
 fn distribution(text: &'static str, keys: &str) -> Result<String, String> {

@@ -2,8 +2,8 @@
 
 use std::io;
 
+use super::ComparedScenario;
 use super::rows::write_differences_csv;
-use super::{ComparedScenario};
 use crate::files::ResultsFolder;
 use crate::output::summary::{Summary, write_summaries_csv};
 

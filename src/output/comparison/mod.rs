@@ -6,7 +6,7 @@ mod rows;
 mod sentences;
 mod table;
 
-pub use files::{write_comparison};
+pub use files::write_comparison;
 pub use rows::{write_differences_csv, write_differences_json};
 pub(super) use sentences::DifferenceSentences;
 

@@ -4,9 +4,9 @@ mod differences;
 mod side_by_side;
 
 use crate::numbers::{format_number, format_seconds};
+use crate::output::ComparedScenario;
 use crate::output::charts::{format_estimate, is_bound, section, table, version};
 use crate::output::comparison::COLUMN_EXPLANATIONS;
-use crate::output::{ComparedScenario};
 use crate::output::{Page, Section};
 
 /// Texts of the page that do not come from the results.
@@ -40,7 +40,6 @@ pub fn comparison_page(compared: &[ComparedScenario], texts: ComparisonPageTexts
     let foot = std::iter::once(texts.command).chain(digests).chain([version()]).collect();
     Page { title, subtitle, headline: headline(&all), facts, sections, footer: foot }
 }
-
 
 /// The subtitle lists the scenarios only up to this number.
 const MAX_NAMES: usize = 12;

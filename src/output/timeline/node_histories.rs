@@ -107,7 +107,9 @@ pub(in crate::output) fn degradation_text(degradation: &Degradation) -> String {
     if degradation.latency_factor != 1.0 {
         effects.push(format!("take {} times as long", format_number(degradation.latency_factor)));
     }
-if degradation.added_latency.nanos() > 0 { effects.push(format!("take {} longer", degradation.added_latency)); }
+    if degradation.added_latency.nanos() > 0 {
+        effects.push(format!("take {} longer", degradation.added_latency));
+    }
     effects.join(" and ")
 }
 

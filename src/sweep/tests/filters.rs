@@ -1,9 +1,9 @@
 //! Tests of the conditions of `where`.
 
 use super::{RandomText, SMALL, extract, input_files, selected_positions, shows};
+use crate::config::formula::{Formula, FormulaError};
 use crate::config::{Document, SourceLocation, Value, ValueKind};
 use crate::scenario::Scenario;
-use crate::config::formula::{Formula, FormulaError};
 
 fn parsed(text: &str) -> Result<Formula, FormulaError> {
     let value = Value { kind: ValueKind::Text(text.to_owned()), origin: SourceLocation::Document };

@@ -1,6 +1,7 @@
 //! The commands and options of `hbsim`.
 
 mod compare;
+mod conditions;
 mod exit_codes;
 mod explain;
 mod other_commands;

@@ -105,14 +105,10 @@ fn conditions_have_their_own_schema() {
         assert!(allows(&text_of(&path)), "{}", path.display());
     }
     for (text, is_valid) in [
-        ("cases.quiet = {}", true),
-        ("[set]\nnetwork.loss = 0.1\n[cases.one]\n[cases.two]", true),
+        ("name = 'a'\nloss = 0.1", true),
         ("", false),
-        ("cases = {}", false),
-        ("cases = { one = 1 }", false),
-        ("set = 1\ncases.one = {}", false),
-        ("sets = {}\ncases.one = {}", false),
-        ("cases = { a = {}, b = {}, c = {}, d = {}, e = {}, f = {}, g = {}, h = {}, i = {} }", false),
+        ("name = 'a'\nloss = 2", false),
+        ("name = 'a'\nduration = '1m'", false),
     ] {
         assert_eq!(allows(text), is_valid, "{text}");
     }

@@ -75,7 +75,12 @@ fn overrides_and_degradations_of_other_links_change_nothing() {
     let mut network = Network::uniform(LOSSY);
     network.overrides.push(exception);
     let mut network_state = network_state(&network);
-    let degradation = Degradation { links: DegradedLinks::ToAndFrom(one(3)), loss: 1.0, latency_factor: 2.0 };
+    let degradation = Degradation {
+        links: DegradedLinks::ToAndFrom(one(3)),
+        loss: 1.0,
+        latency_factor: 2.0,
+        added_latency: Span::ZERO,
+    };
     network_state.start_degradation(1, &Arc::new(degradation), None);
     assert!(!network_state.is_plain());
     assert_eq!(deliveries(&mut network_state, 1, 2, 0), expected);
@@ -101,8 +106,12 @@ fn a_network_with_only_latency_and_independent_loss_is_plain() {
     let network = Network::uniform(LOSSY);
     let mut network_state = network_state(&network);
     assert_eq!(network_state.channels(), 1);
-    let degradation =
-        Degradation { links: DegradedLinks::ToAndFrom(Vec::new()), loss: 0.5, latency_factor: 1.0 };
+    let degradation = Degradation {
+        links: DegradedLinks::ToAndFrom(Vec::new()),
+        loss: 0.5,
+        latency_factor: 1.0,
+        added_latency: Span::ZERO,
+    };
     network_state.start_degradation(7, &Arc::new(degradation), Some(NodeId(1)));
     assert!(!network_state.is_plain());
     network_state.end_degradation(7, Some(NodeId(1)));
@@ -144,7 +153,12 @@ fn all_kinds_of_loss_are_independent() {
     let network = Network::uniform(LinkModel { bursts: Some(BURSTS), ..LOSSY });
     let mut network_state = network_state(&network);
     let degradation = |loss| {
-        Arc::new(Degradation { links: DegradedLinks::ToAndFrom(Vec::new()), loss, latency_factor: 1.0 })
+        Arc::new(Degradation {
+            links: DegradedLinks::ToAndFrom(Vec::new()),
+            loss,
+            latency_factor: 1.0,
+            added_latency: Span::ZERO,
+        })
     };
     network_state.start_degradation(1, &degradation(0.2), Some(NodeId(1)));
     network_state.start_degradation(2, &degradation(0.5), Some(NodeId(2)));
@@ -191,8 +205,12 @@ fn degradation_multiplies_latency() {
     let distribution = LatencyDistribution::constant(Span::from_millis(10));
     let network = Network::uniform(LinkModel { duplicate: 1.0, ..LinkModel::lossless(&distribution) });
     let mut network_state = network_state(&network);
-    let degradation =
-        Degradation { links: DegradedLinks::ToAndFrom(Vec::new()), loss: 0.0, latency_factor: 2.5 };
+    let degradation = Degradation {
+        links: DegradedLinks::ToAndFrom(Vec::new()),
+        loss: 0.0,
+        latency_factor: 2.5,
+        added_latency: Span::ZERO,
+    };
     network_state.start_degradation(1, &Arc::new(degradation), Some(NodeId(1)));
     let delivery = network_state.deliver_with_extras([NodeId(1), NodeId(2)], link(1, 2), 0, message_key(1));
     assert_eq!(delivery, Delivery::ArrivesTwice(Span::from_millis(25), Span::from_millis(25)));

@@ -1,0 +1,75 @@
+//! The parameters of the built-in systems.
+
+use crate::config::Document;
+use crate::scenario::{Scenario, built_in};
+
+/// A system with these arguments of `--set`, separated by spaces.
+fn read(system: &str, sets: &str) -> Result<Scenario, String> {
+    let system = built_in::find(system).expect(system);
+    let mut document = Document::parse(system.name, system.text)?;
+    sets.split_whitespace().try_for_each(|set| document.set(set))?;
+    Scenario::read(&document, system.input_files())
+}
+
+#[test]
+fn every_parameter_agrees_with_the_keys_of_its_system() {
+    for system in built_in::SYSTEMS {
+        let unchanged = read(system.name, "").expect(system.name);
+        for parameter in &unchanged.parameters {
+            let (name, default) = (&parameter.name, parameter.default);
+            let with = |value: f64| read(system.name, &format!("{name}={value}")).expect(name);
+            assert_eq!(with(default).to_resolved_toml(), unchanged.to_resolved_toml(), "{name}");
+            let value = if name == "ProbeTimeout" { default / 2.0 } else { default * 2.0 };
+            let change = format!("{name}: {} → {}", parameter.format(default), parameter.format(value));
+            assert_eq!(with(value).changed_parameters()[0], change);
+        }
+    }
+}
+
+#[test]
+fn a_parameter_sets_the_keys_that_depend_on_it() {
+    for (system, parameters, keys) in [
+        ("kafka-consumer", "session.timeout.ms=20s", "detector.timeout=20s"),
+        ("kafka-consumer", "session.timeout.ms=20000 detector.timeout=9s", "detector.timeout=9s"),
+        ("hdfs-datanode", "dfs.heartbeat.interval=1", "topology.interval=1s detector.timeout=610s"),
+        ("zookeeper-session", "sessionTimeout=40s", "detector.timeout=40s"),
+        (
+            "etcd-raft",
+            "heartbeat-interval=300 election-timeout=2s",
+            "topology.interval=300ms topology.election_timeout=['1.5s','3.3s'] detector.timeout=3.3s",
+        ),
+    ] {
+        let resolved = |sets| read(system, sets).expect(sets).to_resolved_toml();
+        assert_eq!(resolved(parameters), resolved(keys));
+    }
+}
+
+#[test]
+fn what_the_system_refuses_is_an_error() {
+    for (system, sets, error) in [
+        ("cassandra", "phi_convict_threshold=17", "must be at most 16"),
+        ("cassandra", "phi_convict_threshold=8s", "must be a number"),
+        ("cassandra", "phi=9", "use phi_convict_threshold"),
+        ("cassandra", "detector={kind='misses'} phi_convict_threshold=9", "has no effect"),
+        ("kubernetes-liveness", "periodSeconds=1500ms", "must be a multiple of 1"),
+        ("kafka-consumer", "session.timeout=20s", "did you mean `session.timeout.ms`?"),
+        ("etcd-raft", "heartbeat-interval=300", "at least 5 times heartbeat-interval"),
+        ("etcd-raft", "rules.0.when=timeout<1s", "this is not a parameter"),
+    ] {
+        let text = read(system, sets).expect_err(sets);
+        assert!(text.contains(error), "{text}");
+    }
+}
+
+#[test]
+fn traps_and_lines_to_paste_do_not_depend_on_how_a_value_was_set() {
+    for sets in ["node-monitor-grace-period=30s", "detector.timeout=30s"] {
+        let scenario = read("kubernetes-node", sets).expect(sets);
+        assert!(scenario.warnings()[0].contains("one dead HTTP/2 connection"));
+        assert_eq!(
+            scenario.lines_to_paste()[2..],
+            ["# kube-controller-manager", "--node-monitor-grace-period=30s"]
+        );
+    }
+    assert!(read("kubernetes-node", "node-monitor-grace-period=60").expect("valid").traps().is_empty());
+}

@@ -1,0 +1,92 @@
+//! `--in`, `--ping`, `--gc` and `hbsim measure`.
+
+use std::fs;
+
+use crate::program::{hbsim, hbsim_ok, hbsim_with_input, scratch, utf8};
+
+const LOGS: [&str; 4] = ["--ping", "scenarios/measured/ping.log", "--gc", "scenarios/measured/gc.log"];
+const SMALL: [&str; 4] = ["--nodes", "20", "--replications", "2"];
+
+fn resolved(arguments: &[&str]) -> toml::Table {
+    hbsim_ok(&[&["show", "--resolved"], arguments].concat()).stdout.parse().expect("TOML")
+}
+
+#[test]
+fn conditions_replace_the_network_of_a_scenario_but_not_a_setting() {
+    for (arguments, loss) in [
+        (&["lossy-network", "--in", "quiet"][..], 0.0),
+        (&["lossy-network", "--in", "wan"], 0.001),
+        (&["lossy-network", "--set", "network.loss=0.5", "--in", "wan"], 0.5),
+        (&["cassandra", "--set", "conditions=rack"], 0.00001),
+    ] {
+        assert_eq!(resolved(arguments)["network"]["loss"].as_float(), Some(loss), "{arguments:?}");
+    }
+}
+
+#[test]
+fn a_resolved_scenario_has_the_faults_of_its_conditions_once() {
+    let text = hbsim_ok(&["show", "--resolved", "cassandra", "--in", "busy"]).stdout;
+    assert_eq!(hbsim_with_input(&text, &["show", "--resolved", "-"]).stdout, text);
+}
+
+#[test]
+fn a_file_of_measure_is_the_same_as_its_logs_and_is_not_overwritten() {
+    let file = scratch("measure").join("mine.toml");
+    let measure = [&["measure", "--out", utf8(&file)], &LOGS[..]].concat();
+    assert!(hbsim_ok(&measure).stderr.contains("ping.log: 180 pings"));
+    assert_eq!(resolved(&["first", "--in", utf8(&file)]), resolved(&[&["first"], &LOGS[..]].concat()));
+    assert_eq!(hbsim(&measure).code, Some(3));
+}
+
+#[test]
+fn results_do_not_need_their_logs() {
+    let folder = scratch("results-without-logs");
+    let [log, out, report] = ["ping.log", "out", "report.html"].map(|name| folder.join(name));
+    fs::copy(LOGS[1], &log).expect("the log can be copied");
+    hbsim_ok(
+        &[&["run", "yarn", "--ping", utf8(&log), "--out", utf8(&out), "--report", utf8(&report)], &SMALL[..]]
+            .concat(),
+    );
+    fs::remove_file(&log).expect("the log can be deleted");
+    assert!(
+        hbsim_ok(&["report", utf8(&out), "-o", "-"]).stdout == fs::read_to_string(report).expect("a report")
+    );
+}
+
+/// With heartbeats every second and a timeout of 3.5 s, an outage of 2.5 s contains three heartbeats half of the time.
+#[test]
+fn each_node_meets_each_event_of_a_log_once_in_a_period() {
+    for (event, share) in [
+        ("kind = 'outage', for = '2.5s'", 0.5),
+        ("kind = 'loss', for = '3s', loss = 0.5", 0.125),
+        ("kind = 'pause', for = '2.75s'", 0.25),
+        ("kind = 'delay', for = '5s', delay = '2.6s'", 1.0),
+        ("kind = 'delay', for = '5s', delay = '2.4s'", 0.0),
+    ] {
+        let scenario = format!(
+            "duration = '311s'\nwarmup = '10s'\ncluster.nodes = 200\n\
+             topology = {{ kind = 'centralized', interval = '1s' }}\n\
+             detector = {{ kind = 'timeout', timeout = '3.5s' }}\n\
+             faults = [{{ kind = 'replay', nodes = 'each', period = '30.1s', events = [{{ at = '9s', {event} }}] }}]"
+        );
+        let output = hbsim_with_input(&scenario, &["run", "-", "--format", "json"]);
+        let json: serde_json::Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
+        let found = json[0]["false_positives"].as_f64().expect("a count") / 2000.0;
+        assert!((found - share).abs() < 0.03, "{event}: {found}");
+    }
+}
+
+#[test]
+fn wrong_conditions_and_logs_are_refused() {
+    for (arguments, error) in [
+        (&["run", "first", "--in", "cloud"][..], "one of quiet, rack, zone, busy, wan"),
+        (&["run", "first", "--in", "scenarios/first.toml"], "`duration` is not a key of [conditions]"),
+        (&["run", "first", "--in", "zone", "--gc", LOGS[3]], "cannot be used with"),
+        (&["run", "first", "--ping", LOGS[3]], "gc.log holds no replies"),
+        (&["run", "zone"], "--in zone"),
+        (&["measure"], "--ping"),
+    ] {
+        let output = hbsim(arguments);
+        assert!(output.code == Some(2) && output.stderr.contains(error), "{}", output.stderr);
+    }
+}
