@@ -322,7 +322,7 @@ fn an_observer_that_restarts_later_does_not_delay_the_detection_by_all() {
 }
 
 #[test]
-fn a_monitor_that_restarts_must_detect_crashes_again() {
+fn the_first_detection_counts_if_a_monitor_restarts_and_detects_a_crash_again() {
     let mut scorer = scorer(0);
     for monitor in 1..3 {
         crash_of_monitor(&mut scorer, monitor, 1);
@@ -335,7 +335,7 @@ fn a_monitor_that_restarts_must_detect_crashes_again() {
     let crash = finish(scorer, 40).crashes[0];
     assert_eq!(
         (crash.first_detected, crash.majority_detected, crash.all_detected),
-        (Some(at(28)), Some(at(28)), Some(at(28)))
+        (Some(at(12)), Some(at(12)), Some(at(12)))
     );
 }
 
