@@ -6,26 +6,25 @@
 
 mod arguments;
 mod axis;
-pub(crate) mod cases;
+mod cases;
 mod cells;
-mod filter;
 mod ranges;
 mod reading;
 
 use super::scenario::Scenario;
+use crate::config::formula::Formula;
 use crate::config::{Diagnostics, Document, InputFiles, printable};
 pub use arguments::split_axes;
 use axis::CellSetting;
 pub use axis::SweepAxis;
 pub use cells::SweepCells;
-use filter::CellFilter;
 use reading::SweepPurpose;
 
 /// The axes of a sweep, and the conditions that select cells from all combinations.
 #[derive(Clone, Debug)]
 pub struct Sweep {
     axes: Vec<SweepAxis>,
-    filters: Vec<CellFilter>,
+    filters: Vec<Formula>,
     combinations: u64,
 }
 

@@ -2,6 +2,7 @@
 
 mod bad_input;
 mod causes;
+mod choices;
 mod command_line;
 #[cfg(unix)]
 mod contributing;
@@ -10,6 +11,7 @@ mod determinism;
 mod fast_path;
 mod golden;
 mod known_answers;
+mod measures;
 #[cfg(unix)]
 mod pages;
 mod program;
@@ -21,4 +23,5 @@ mod studies;
 mod survival;
 mod sweeps;
 mod systems;
+mod theory;
 mod trace;

@@ -1,27 +1,24 @@
-//! Compares several scenarios with the first one, or all of them under several conditions.
+//! Compares several scenarios with the first one.
 
-mod cases;
 pub(super) mod files;
 pub(super) mod page;
 mod rows;
 mod sentences;
 mod table;
 
-pub(super) use cases::COLUMN_EXPLANATIONS;
-pub use cases::{CaseComparison, ScenarioCases};
-pub use files::{write_cases, write_comparison};
+pub use files::write_comparison;
 pub use rows::{write_differences_csv, write_differences_json};
 pub(super) use sentences::DifferenceSentences;
 
 use std::fmt::{self, Write as _};
 
 use super::summary::Summary;
-use super::text::push_wrapped;
 use crate::engine::cluster::NodeId;
 use crate::engine::time::Time;
 use crate::metrics;
 use crate::metrics::{MetricDifference, RunContributions, RunRecord, ScenarioMetrics};
 use crate::numbers::format_number;
+use crate::report::push_wrapped;
 use crate::scenario::Scenario;
 use crate::statistics::Estimate;
 
@@ -144,3 +141,9 @@ pub fn comparison_text(compared: &[ComparedScenario]) -> String {
 
 #[cfg(test)]
 mod tests;
+
+/// Explains the columns about detection and about false positives.
+pub(in crate::output) const COLUMN_EXPLANATIONS: [&str; 2] = [
+    "Detection: time from a crash until the cluster declares the node dead; first, by all: until one or all observers do.",
+    "FP: false positives per node and day; <: none was seen, the number is the upper limit at 95 % confidence.",
+];
