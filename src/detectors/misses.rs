@@ -173,7 +173,7 @@ impl Detector for Misses {
     }
 
     fn has_fixed_timeout(&self) -> bool {
-        // After a response that resets the count, no silence is too long.
+        // If a response resets the count, the deadline does not depend on earlier responses.
         self.count_by == Some(MissCounting::Elapsed) || self.on_success == Some(OnSuccess::Reset)
     }
 

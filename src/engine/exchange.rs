@@ -19,9 +19,9 @@ pub struct Exchange {
     /// When this round was due, without jitter.
     pub due: Time,
     /// The time between two rounds.
-    pub period: Period,
+    pub period: JitteredInterval,
     /// What that time is measured from.
-    pub period_start: PeriodStart,
+    pub interval_start: IntervalStart,
     /// The node whose random numbers determine the jitter.
     pub jitter_of: NodeId,
     /// Whether other messages use the same links. Over TCP, they can delay each other.
@@ -54,7 +54,7 @@ pub enum ReplyMeaning {
 
 /// What the time until the next round is measured from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PeriodStart {
+pub enum IntervalStart {
     /// The time at which the previous round was due.
     Due,
     /// This long after the first message was sent.
@@ -76,14 +76,14 @@ pub struct RoundDeadline {
 
 /// An interval with jitter.
 #[derive(Clone, Copy, Debug)]
-pub struct Period {
+pub struct JitteredInterval {
     /// The interval.
     pub interval: Span,
     /// The minimum and the maximum change, as shares of the interval.
     pub jitter: Option<[f64; 2]>,
 }
 
-impl Period {
+impl JitteredInterval {
     /// The first scheduled time after `due` that is still in the future. After a pause, missed times are skipped.
     #[inline]
     pub fn next_due(&self, due: Time, now: Time) -> Time {
@@ -116,32 +116,32 @@ impl Period {
     }
 }
 
-/// What a topology can see when it describes an exchange. `N` is the memory of a node.
+/// What a topology can see when it describes an exchange. `N` is the state of a node.
 pub struct ClusterView<'a, N> {
     /// The node whose timer expires.
     pub me: NodeId,
-    /// Its memory.
+    /// Its state.
     pub state: &'a N,
-    /// The memory of any node that is up.
+    /// The state of any node that is up.
     pub state_of: &'a dyn Fn(NodeId) -> Option<&'a N>,
     /// All nodes.
     pub cluster: Cluster,
-    /// The present time.
+    /// The current time.
     pub now: Time,
 }
 
 /// Consecutive rounds of an exchange.
 #[derive(Debug, Default)]
-pub struct Rounds {
+pub struct RoundTimes {
     /// When each round starts.
     pub sent: Vec<Time>,
     /// The messages to and from each receiver.
-    pub receivers: Vec<ReceiverRounds>,
+    pub receivers: Vec<ReceiverTimes>,
 }
 
 /// The messages between the sender and one receiver, by round.
 #[derive(Debug)]
-pub struct ReceiverRounds {
+pub struct ReceiverTimes {
     /// The receiver.
     pub node: NodeId,
     /// When the first message arrives.

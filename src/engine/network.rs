@@ -57,13 +57,13 @@ pub trait Sampler {
     fn latency(&self, random: Random) -> Span;
 
     /// Adds to each time the latency for `random.at(time)`.
-    fn add_exactly(&self, times: &mut [Time], random: RandomByTime) {
+    fn add_latencies(&self, times: &mut [Time], random: RandomByTime) {
         times.iter_mut().for_each(|time| *time += self.latency(random.at(*time)));
     }
 
-    /// The same, but it may add more if that is faster. The sum must stay in the same second.
-    fn add_roughly(&self, times: &mut [Time], random: RandomByTime) {
-        self.add_exactly(times, random);
+    /// The same, but it may add an upper bound. The result must be in the same second as the exact one.
+    fn add_upper_bounds(&self, times: &mut [Time], random: RandomByTime) {
+        self.add_latencies(times, random);
     }
 }
 

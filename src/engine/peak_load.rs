@@ -17,9 +17,9 @@ pub(super) struct PeakLoad {
     pub(super) peak: u32,
 }
 
-/// Limits the memory for all rings to 4 MB, unless there are more nodes than this.
-const MAX_COUNTERS: usize = 1 << 19;
-const MAX_SECONDS: usize = 1 << 14;
+/// Limits the memory for all rings to 16 MB, unless there are more nodes than this.
+const MAX_COUNTERS: usize = 1 << 21;
+const MAX_SECONDS: usize = 1 << 13;
 
 impl PeakLoad {
     /// Allows counting up to `seconds_ahead` in advance, as far as the memory limit permits.
@@ -36,7 +36,7 @@ impl PeakLoad {
         Time::from_nanos((now.second() + self.seconds as u64) * 1_000_000_000)
     }
 
-    /// A node sends or receives so many messages at each of these times.
+    /// A node sends or receives this many messages at each of these times.
     #[inline(always)]
     pub(super) fn count(&mut self, node: NodeIndex, times: &[Time], messages: u32) {
         let Some(number) = node.0.checked_sub(self.first_node) else { return };

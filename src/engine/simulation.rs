@@ -1,7 +1,7 @@
 //! The event loop: takes the next event and lets one node act.
 //!
 //! Several events can happen at the same time. Faults start and end first, and then periodic timers expire. Observers
-//! check their deadlines next, in the order of the nodes. Messages arrive after that: see `simultaneous`.
+//! check their deadlines next, in the order of the nodes. Other timers and messages follow: see `simultaneous`.
 //!
 //! Most heartbeats change nothing. `fast_path` counts them without events.
 //!
@@ -305,11 +305,11 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
         control: &RunControl,
     ) -> Option<()> {
         self.state.now = now;
-        self.state.add_simultaneous(first);
+        self.state.collect_simultaneous(first);
         while let Some(event) = self.state.next_simultaneous() {
             self.state.advance(now);
             if !self.try_fast_path(event) {
-                self.handle_delayed_event(event);
+                self.handle_event_out_of_line(event);
             }
             self.report_progress(reported, control)?;
         }
@@ -328,7 +328,7 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
 
     /// Handles an event outside the main loop. All callers share one copy of the code.
     #[inline(never)]
-    fn handle_delayed_event(&mut self, event: EventOf<T>) {
+    fn handle_event_out_of_line(&mut self, event: EventOf<T>) {
         self.handle_event(event);
     }
 
@@ -356,7 +356,7 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
                 }
             }
             ScheduledEvent::PeriodicTimer(number) => self.periodic_timer_expired(number),
-            // A paused observer makes up for its checks when it resumes.
+            // A paused observer runs its missed checks when it resumes.
             ScheduledEvent::CheckDeadline(detector_id, indices) => {
                 if !self.state.is_paused(indices.observer) {
                     self.state.check_deadline(detector_id, indices);

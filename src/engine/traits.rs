@@ -8,7 +8,7 @@
 use std::fmt::Debug;
 
 use super::cluster::{Cluster, NodeId};
-use super::exchange::{ClusterView, Exchange, Rounds};
+use super::exchange::{ClusterView, Exchange, RoundTimes};
 pub use super::fault_effect::{
     BlockedDirection, Degradation, DegradedLinks, FaultEffect, FaultEvent, FaultTarget, NetworkPartition,
     PauseEffect, PauseScope, ResumeOrder,
@@ -133,7 +133,12 @@ pub trait Topology: Sync {
     }
 
     /// Rounds with a [`protocol_timeout`](Exchange::protocol_timeout) were counted. Called for each of their nodes.
-    fn on_rounds_counted(&self, _node: &mut Self::Node, _context: &mut impl Context<Self>, _rounds: &Rounds) {
+    fn on_rounds_counted(
+        &self,
+        _node: &mut Self::Node,
+        _context: &mut impl Context<Self>,
+        _rounds: &RoundTimes,
+    ) {
     }
 
     /// Orders the timers of a node that expire at the same time. The timer of an exchange needs a rank of its own.

@@ -130,7 +130,7 @@ impl Sampler for LogNormal {
     }
 
     /// Adds the same upper bound for 98 % of the latencies, which saves the exponential function.
-    fn add_roughly(&self, times: &mut [Time], random: RandomByTime) {
+    fn add_upper_bounds(&self, times: &mut [Time], random: RandomByTime) {
         const USUAL_Z: f64 = 2.05;
         const ROUNDING_MARGIN: f64 = 0.001;
         let bound = self.latency_at(USUAL_Z + ROUNDING_MARGIN);

@@ -58,7 +58,11 @@ impl RunCost {
         let interval = scenario.heartbeat_timing().interval.seconds()
             * (1.0 + topology.heartbeat_schedule.mean_jitter());
         let (members, nodes) = (f64::from(cluster.members), f64::from(cluster.nodes()));
-        let cost = topology.cost;
+        let mut cost = topology.cost;
+        if cost.table_entries > 0.0 && scenario.duration.seconds() / interval > f64::from(u16::MAX) {
+            // The heartbeat counters in tables need 32 bits instead of 16.
+            (cost.bytes, cost.payload_bytes) = (2.0 * cost.bytes, 2.0 * cost.payload_bytes);
+        }
         let heartbeats = members * (scenario.duration.seconds() / interval);
         let fault_changes = expected_fault_changes(scenario);
         let footprint = simulation.footprint();

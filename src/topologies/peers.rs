@@ -15,7 +15,7 @@ use crate::config::{
     FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, Word, default, optional,
 };
 use crate::engine::cluster::{Cluster, NodeId, NodeRole};
-use crate::engine::exchange::{ClusterView, Exchange, PeriodStart, Reply, ReplyMeaning};
+use crate::engine::exchange::{ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning};
 use crate::engine::rng::RandomPurpose;
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Context, Opinion, Properties, Topology, Watches};
@@ -373,7 +373,7 @@ impl Topology for Peers {
         view.state.probes.iter().zip(&*receivers).all(is_settled).then(|| Exchange {
             kind: Self::message_kind(&Message::Request),
             reply: Some(Reply { kind, meaning: ReplyMeaning::Response, timeout: Some(timeout) }),
-            period_start: self.heartbeat_schedule.period_start(PeriodStart::AfterSending(timeout)),
+            interval_start: self.heartbeat_schedule.interval_start(IntervalStart::AfterSending(timeout)),
             ..exchange
         })
     }

@@ -14,7 +14,7 @@ use crate::engine::traits::Degradation;
 /// The network during one run.
 pub struct NetworkState<'a> {
     network: &'a Network<'a>,
-    /// Of the default link.
+    /// The latency sampler of the default link.
     sampler: &'a dyn Sampler,
     latency: RandomSource,
     loss: RandomSource,

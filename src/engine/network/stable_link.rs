@@ -1,4 +1,4 @@
-//! A link on which the fate of a message depends only on the time at which it is sent.
+//! A link whose latency and packet loss depend only on the send time.
 
 use super::Sampler;
 use super::degradation::LinkQuality;
@@ -33,8 +33,8 @@ impl StableLink<'_> {
         sent + self.quality.map_or(latency, |quality| quality.latency(latency))
     }
 
-    /// When these messages arrive, up to the first one that is lost. Unless `is_exact`, a time can be too late, but it
-    /// is in the right second.
+    /// When these messages arrive, up to the first one that is lost. Unless `is_exact`, a time may be an upper bound
+    /// within the same second.
     pub fn arrivals(&self, sent: &[Time], is_exact: bool, arrived: &mut Vec<Time>) {
         let first_lost =
             if self.loss.is_possible() { sent.iter().position(|time| self.loses(*time)) } else { None };
@@ -43,8 +43,8 @@ impl StableLink<'_> {
         arrived.extend_from_slice(sent);
         match self.quality {
             Some(_) => arrived.iter_mut().for_each(|time| *time = self.arrival(*time)),
-            None if is_exact => self.sampler.add_exactly(arrived, self.latency_random),
-            None => self.sampler.add_roughly(arrived, self.latency_random),
+            None if is_exact => self.sampler.add_latencies(arrived, self.latency_random),
+            None => self.sampler.add_upper_bounds(arrived, self.latency_random),
         }
     }
 }

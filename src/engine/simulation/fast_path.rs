@@ -16,7 +16,9 @@ mod stretch;
 use super::state::SimulationState;
 use super::{EventOf, Run, ScheduledEvent, Simulation};
 use crate::engine::cluster::NodeId;
-use crate::engine::exchange::{ClusterView, Exchange, ReceiverRounds, ReplyMeaning, RoundDeadline, Rounds};
+use crate::engine::exchange::{
+    ClusterView, Exchange, ReceiverTimes, ReplyMeaning, RoundDeadline, RoundTimes,
+};
 use crate::engine::monitoring::{FailureDetector, IndexPair};
 use crate::engine::network::StableLink;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
@@ -31,10 +33,11 @@ use stretch::{QuietLink, RoundStart, Stretch};
 const BATCH_GROWTH: usize = 16;
 /// The most rounds in a batch, summed over all receivers.
 const MAX_BATCH: usize = 1024;
-/// A stretch ends after so many batches, so that a run can report its progress.
+/// A stretch ends after this many batches, so that a run can report its progress.
 const MAX_BATCHES: usize = 32;
-/// Where the fast path fails again and again, it is tried only once in so many rounds.
-const RETRY_EVERY: u8 = 16;
+/// After repeated failures, the fast path is tried only once in this many rounds. With a prime number, each monitor that
+/// probes a member gets its turn.
+const RETRY_EVERY: u8 = 17;
 
 /// The state of the fast path.
 pub(super) struct FastPath<'a> {
@@ -54,7 +57,7 @@ pub(super) struct FastPath<'a> {
     // Buffers for the current stretch.
     receivers: Vec<NodeId>,
     links: Vec<QuietLink<'a>>,
-    rounds: Rounds,
+    rounds: RoundTimes,
 }
 
 impl FastPath<'_> {
@@ -78,7 +81,7 @@ impl FastPath<'_> {
             link_seconds: 0.0,
             receivers: Vec::new(),
             links: Vec::new(),
-            rounds: Rounds::default(),
+            rounds: RoundTimes::default(),
         }
     }
 }
@@ -102,7 +105,9 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
             }
             _ => return None,
         };
-        if self.state.generation_if_up(sender) != Some(generation) || !self.state.acts_as_usual(sender) {
+        if self.state.generation_if_up(sender) != Some(generation)
+            || !self.state.is_unaffected_by_faults(sender)
+        {
             return None;
         }
         let mut exchange = self.exchange(sender, timer)?;
@@ -110,7 +115,7 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
             exchange.due = self.state.now;
         }
         let mut fast_path = self.state.fast_path.take()?;
-        let next = self.count_unless_futile(&mut fast_path, sender, exchange);
+        let next = self.count_with_backoff(&mut fast_path, sender, exchange);
         self.state.fast_path = Some(fast_path);
         let RoundStart { time, due } = next?;
         if let ScheduledEvent::Timer { timer, .. } = &mut event {
@@ -135,7 +140,7 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
     }
 
     /// Counts a stretch. Tries less often where that keeps failing, for example with high packet loss.
-    fn count_unless_futile(
+    fn count_with_backoff(
         &mut self,
         fast_path: &mut FastPath<'a>,
         sender: NodeIndex,
@@ -149,7 +154,9 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
         let uncounted = fast_path.uncounted_rounds[member.as_usize()];
         let is_worth_trying = uncounted < RETRY_EVERY / 4 || uncounted.is_multiple_of(RETRY_EVERY);
         let next = is_worth_trying.then(|| self.count_stretch(fast_path, sender, exchange)).flatten();
-        let is_long = next.is_some_and(|next| next.time > self.state.now + exchange.period.interval.times(4));
+        let worthwhile = (self.state.now + exchange.period.interval.times(4))
+            .min(self.state.peak_load.horizon(self.state.now));
+        let is_long = next.is_some_and(|next| next.time >= worthwhile);
         fast_path.uncounted_rounds[member.as_usize()] = if is_long { 0 } else { uncounted.wrapping_add(1) };
         next
     }
@@ -212,7 +219,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     }
 
     /// Whether no fault affects how a node sends and receives.
-    fn acts_as_usual(&self, node: NodeIndex) -> bool {
+    fn is_unaffected_by_faults(&self, node: NodeIndex) -> bool {
         let mut node_state = self.node_states[node.as_usize()];
         if self.properties.application_message.is_none() {
             node_state.set(NodeFlag::ApplicationPaused, false);
@@ -246,7 +253,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
             fast_path.links.push(link);
         }
         let (node, buffers) = (*fast_path.receivers.first()?, &mut fast_path.rounds.receivers);
-        buffers.resize_with(fast_path.links.len(), || ReceiverRounds {
+        buffers.resize_with(fast_path.links.len(), || ReceiverTimes {
             node,
             arrived: Vec::new(),
             replied: Vec::new(),
@@ -275,11 +282,13 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     ) -> Option<QuietLink<'a>> {
         let receiver_state = &self.node_states[receiver.as_usize()];
         let is_up = receiver_state.is_up();
-        if is_up && !self.acts_as_usual(receiver) || receiver_state.has(NodeFlag::RefusesConnections) {
+        if is_up && !self.is_unaffected_by_faults(receiver)
+            || receiver_state.has(NodeFlag::RefusesConnections)
+        {
             return None;
         }
         let is_busy = |from: NodeIndex, to: NodeIndex| {
-            // With a timeout of its own, a protocol can also be affected by messages to third nodes.
+            // A protocol with its own timeout can also be affected by messages to other nodes.
             fast_path.in_flight[from.as_usize()].sent >= self.now
                 && (fast_path.in_flight[to.as_usize()].received >= self.now
                     || exchange.protocol_timeout.is_some())
@@ -332,7 +341,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         sender: NodeIndex,
         exchange: &Exchange,
         links: &[QuietLink<'_>],
-        rounds: &Rounds,
+        rounds: &RoundTimes,
     ) -> u64 {
         let (count, bytes) = (rounds.sent.len() as u64, self.properties.message_bytes);
         if self.is_measuring() {

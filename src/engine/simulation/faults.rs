@@ -144,23 +144,23 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
             });
         self.handle_delayed_events(before_checks);
         if scope == PauseScope::Process {
-            self.make_up_for_checks(node_index, since);
+            self.run_missed_checks(node_index, since);
         }
-        // Declarations belong to the checks.
+        // Rate-limited declarations run directly after the checks.
         after_checks.sort_by_key(|(_, event)| !matches!(event, ScheduledEvent::DeclareDeaths(..)));
         self.handle_delayed_events(after_checks);
     }
 
     /// An observer runs the checks that it has missed while it was paused.
-    fn make_up_for_checks(&mut self, observer: NodeIndex, paused_since: Time) {
+    fn run_missed_checks(&mut self, observer: NodeIndex, paused_since: Time) {
         for number in 0..self.state.detectors.len() {
             let SimulationState { detectors, node_order, now, .. } = &mut self.state;
             let detector_id = detectors[number].id;
             let subjects = detectors[number].missed_checks(node_order, observer, paused_since, *now);
-            self.handle_delayed_event(ScheduledEvent::CheckTable(detector_id, observer));
+            self.handle_event_out_of_line(ScheduledEvent::CheckTable(detector_id, observer));
             for subject in subjects {
                 let pair = IndexPair { observer, subject };
-                self.handle_delayed_event(ScheduledEvent::CheckDeadline(detector_id, pair));
+                self.handle_event_out_of_line(ScheduledEvent::CheckDeadline(detector_id, pair));
             }
         }
     }
@@ -173,7 +173,7 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
                     self.message_reached_host(channel, in_flight, due_at)
                 }
                 ScheduledEvent::ConnectionRefused(in_flight) => self.connection_refused(in_flight),
-                event => self.handle_delayed_event(event),
+                event => self.handle_event_out_of_line(event),
             }
         }
     }

@@ -29,7 +29,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         }
     }
 
-    /// A node sends or receives so many messages at each of these times.
+    /// A node sends or receives this many messages at each of these times.
     #[inline(always)]
     pub(super) fn count_load(&mut self, node: NodeIndex, times: &[Time], messages: u32) {
         self.node_states[node.as_usize()].message_count += times.len() as u64 * u64::from(messages);

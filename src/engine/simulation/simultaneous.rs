@@ -1,10 +1,10 @@
 //! The order of events that are due at the same time.
 //!
-//! When a check was scheduled depends on earlier checks, which must not affect the results. So checks have a rank.
-//! So do timers, because the fast path sets them earlier than a topology would.
+//! Checks and timers are ordered by rank, because the order in which they are scheduled depends on earlier checks and
+//! on the fast path.
 //! Events without a rank follow in the order in which they were scheduled.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use super::state::SimulationState;
 use super::{EventOf, ScheduledEvent};
@@ -22,33 +22,52 @@ enum Rank {
 
 /// Events that are due now and have left the queue.
 pub(super) struct SimultaneousEvents<E> {
-    /// By rank, and then in the order in which they were added.
-    ranked: BTreeMap<(Rank, u64), E>,
-    added: u64,
+    ranked: VecDeque<(Rank, E)>,
     unranked: VecDeque<E>,
 }
 
 impl<E> SimultaneousEvents<E> {
     pub(super) fn new() -> Self {
-        SimultaneousEvents { ranked: BTreeMap::new(), added: 0, unranked: VecDeque::new() }
+        SimultaneousEvents { ranked: VecDeque::new(), unranked: VecDeque::new() }
+    }
+
+    fn sort(&mut self) {
+        self.ranked.make_contiguous().sort_by_key(|(rank, _)| *rank);
     }
 }
 
 impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
-    /// Adds an event that is due at the same time as others.
-    pub(super) fn add_simultaneous(&mut self, event: EventOf<T>) {
-        let Some(rank) = self.rank(&event) else { return self.simultaneous.unranked.push_back(event) };
-        self.simultaneous.added += 1;
-        self.simultaneous.ranked.insert((rank, self.simultaneous.added), event);
+    /// Takes all events from the queue that are due now, together with `first`.
+    pub(super) fn collect_simultaneous(&mut self, first: EventOf<T>) {
+        let mut next = Some(first);
+        while let Some(event) = next {
+            match self.rank(&event) {
+                Some(rank) => self.simultaneous.ranked.push_back((rank, event)),
+                None => self.simultaneous.unranked.push_back(event),
+            }
+            next = self.pop_due();
+        }
+        self.simultaneous.sort();
     }
 
-    /// Removes the first of all events that are due now.
+    /// Removes the first of all events that are due now, including those that were just scheduled.
     pub(super) fn next_simultaneous(&mut self) -> Option<EventOf<T>> {
-        while let Some((_, event)) = self.queue.pop_before(self.now.just_after(), |_| ()) {
-            self.add_simultaneous(event);
+        while let Some(event) = self.pop_due() {
+            let rank = self.rank(&event);
+            let SimultaneousEvents { ranked, unranked } = &mut self.simultaneous;
+            match rank {
+                Some(rank) => {
+                    ranked.insert(ranked.partition_point(|(other, _)| *other <= rank), (rank, event))
+                }
+                None => unranked.push_back(event),
+            }
         }
-        let SimultaneousEvents { ranked, unranked, .. } = &mut self.simultaneous;
-        if ranked.is_empty() { unranked.pop_front() } else { ranked.pop_first().map(|(_, event)| event) }
+        let SimultaneousEvents { ranked, unranked } = &mut self.simultaneous;
+        ranked.pop_front().map(|(_, event)| event).or_else(|| unranked.pop_front())
+    }
+
+    fn pop_due(&mut self) -> Option<EventOf<T>> {
+        self.queue.pop_before(self.now.just_after(), |_| ()).map(|(_, event)| event)
     }
 
     fn rank(&self, event: &EventOf<T>) -> Option<Rank> {

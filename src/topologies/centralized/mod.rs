@@ -18,7 +18,7 @@ use super::{
 };
 use crate::config::{TableReader, default, optional};
 use crate::engine::cluster::{Cluster, NodeId};
-use crate::engine::exchange::{ClusterView, Exchange, PeriodStart, Reply, ReplyMeaning};
+use crate::engine::exchange::{ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning};
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Context, Opinion, Properties, Topology};
 use messages::{MAX_HEARTBEAT_NUMBER, MESSAGE_KINDS, Message, PackedMessage};
@@ -454,8 +454,8 @@ impl Topology for Centralized {
                 let kind = PackedMessage::pack(Message::Reply(0)).kind();
                 exchange.reply =
                     Some(Reply { kind, meaning: ReplyMeaning::Acknowledgement, timeout: self.ack_timeout });
-                let complete = if self.announce { PeriodStart::Announcement } else { PeriodStart::Reply };
-                exchange.period_start = self.heartbeat_schedule.period_start(complete);
+                let complete = if self.announce { IntervalStart::Announcement } else { IntervalStart::Reply };
+                exchange.interval_start = self.heartbeat_schedule.interval_start(complete);
             }
             None => receivers.extend(view.cluster.all_monitors()),
         }

@@ -45,7 +45,8 @@ impl Counters {
         }
     }
 
-    /// Takes over the higher counters of `newer.len()` members, from `first` on. `newer` is then zero for the others.
+    /// Copies the higher counters of `newer.len()` members, starting at `first`. Sets `newer[i]` to zero unless the
+    /// counter has increased.
     #[inline(never)]
     pub(super) fn merge(&mut self, theirs: &[u16], first: usize, newer: &mut [u16]) {
         if theirs.len() > self.words.len() {

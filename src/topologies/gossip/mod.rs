@@ -35,7 +35,7 @@ crate::table! {
         fanout: u32 = optional::<u32>().at_least(1).or("`3`, fewer in a small cluster")
             => fanout.unwrap_or(context.up_to_three_others()),
         /// Sends the own table, requests the other one, both, or compares digests first.
-        exchange: Exchange = default(Exchange::Push),
+        exchange: ExchangeMode = default(ExchangeMode::Push),
         /// How many nodes are seeds, which all others contact now and then.
         seeds: u32 = default(0),
         /// Which nodes are no longer contacted.
@@ -49,7 +49,7 @@ crate::table! {
 /// In which direction tables are sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-enum Exchange {
+enum ExchangeMode {
     /// A member sends its table.
     Push,
     /// A member requests the table of the other.
@@ -69,7 +69,7 @@ enum ExcludedPartners {
     Dead,
 }
 
-impl Word for Exchange {}
+impl Word for ExchangeMode {}
 impl Word for ExcludedPartners {}
 
 /// The state of a member.
@@ -139,19 +139,19 @@ impl Gossip {
     /// How many replies follow a first message, without packet loss and if both sides have newer entries.
     fn replies_per_message(&self) -> f64 {
         match self.exchange {
-            Exchange::Push => 0.0,
-            Exchange::Pull | Exchange::PushPull => 1.0,
-            Exchange::Digests => 2.0,
+            ExchangeMode::Push => 0.0,
+            ExchangeMode::Pull | ExchangeMode::PushPull => 1.0,
+            ExchangeMode::Digests => 2.0,
         }
     }
 
     /// The message that a member sends to the partners of a round.
     fn first_message(&self, context: &mut impl Context<Self>, counters: &[u16]) -> Message {
         match self.exchange {
-            Exchange::Push => Message::Table(context.store_payload(counters)),
-            Exchange::PushPull => Message::TableExchange(context.store_payload(counters)),
-            Exchange::Pull => Message::TableRequest,
-            Exchange::Digests => Message::Digest(context.store_payload(counters)),
+            ExchangeMode::Push => Message::Table(context.store_payload(counters)),
+            ExchangeMode::PushPull => Message::TableExchange(context.store_payload(counters)),
+            ExchangeMode::Pull => Message::TableRequest,
+            ExchangeMode::Digests => Message::Digest(context.store_payload(counters)),
         }
     }
 
@@ -186,14 +186,14 @@ impl Topology for Gossip {
         Properties {
             watches: Watches::AllMembers,
             reacts_to_verdicts: self.avoid == ExcludedPartners::Dead,
-            polls_subjects: self.exchange == Exchange::Pull,
+            polls_subjects: self.exchange == ExchangeMode::Pull,
             relays_heartbeats: true,
             ..self.heartbeat_schedule.properties()
         }
     }
 
     fn message_kinds(&self) -> &'static [&'static str] {
-        if self.exchange == Exchange::Digests {
+        if self.exchange == ExchangeMode::Digests {
             MESSAGE_KINDS
         } else {
             &MESSAGE_KINDS[..KINDS_WITHOUT_DIGESTS]
@@ -310,7 +310,7 @@ impl Predictable for Gossip {
             (ExcludedPartners::Dead, _) => {
                 EventTraffic::Fewer("members that are considered dead are rarely contacted")
             }
-            (ExcludedPartners::Nobody, Exchange::Digests) => {
+            (ExcludedPartners::Nobody, ExchangeMode::Digests) => {
                 EventTraffic::Fewer("an exchange ends early if a reply is lost, or contains no request")
             }
             _ => EventTraffic::Nothing,
@@ -336,10 +336,10 @@ impl Gossip {
         let entries = f64::from(cluster.members);
         let bytes = entries * size_of::<u16>() as f64;
         // Replies also say which entries are wanted.
-        let payload_bytes = if self.exchange == Exchange::Digests { 2.0 * bytes } else { bytes };
+        let payload_bytes = if self.exchange == ExchangeMode::Digests { 2.0 * bytes } else { bytes };
         let directions = match self.exchange {
-            Exchange::Push | Exchange::Pull => 1.0,
-            Exchange::PushPull | Exchange::Digests => 2.0,
+            ExchangeMode::Push | ExchangeMode::Pull => 1.0,
+            ExchangeMode::PushPull | ExchangeMode::Digests => 2.0,
         };
         // The half event is for timeouts of the table, which are checked every few intervals.
         Cost {

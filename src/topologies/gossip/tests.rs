@@ -7,7 +7,7 @@ use crate::topologies::recorder::Recorder;
 const CLUSTER: Cluster = Cluster::of_peers(4);
 const ME: NodeId = NodeId(1);
 
-fn config(exchange: Exchange) -> Gossip {
+fn config(exchange: ExchangeMode) -> Gossip {
     Gossip {
         heartbeat_schedule: HeartbeatSchedule::aligned(Span::SECOND),
         fanout: 2,
@@ -30,7 +30,7 @@ fn with_counters(config: &Gossip, counters: [u32; 4]) -> (Recorder<u16>, MemberS
 #[test]
 fn a_member_watches_all_others_and_starts_its_rounds() {
     let mut member = Recorder::<u16>::new(CLUSTER, ME);
-    let state = config(Exchange::Push).start(&mut member);
+    let state = config(ExchangeMode::Push).start(&mut member);
     let expected = "watch all others\nwake at 0s and every 1s for RoundTimer(DueTime(Time(0)))";
     assert_eq!(member.take_output(), expected);
     assert_eq!(state.counters.words(), [0; 4]);
@@ -39,9 +39,9 @@ fn a_member_watches_all_others_and_starts_its_rounds() {
 #[test]
 fn in_each_round_a_member_increments_its_counter_and_contacts_different_partners() {
     for (exchange, message) in [
-        (Exchange::Push, "Table(PayloadId(0)) with [7, 4, 5, 6]"),
-        (Exchange::PushPull, "TableExchange(PayloadId(0)) with [7, 4, 5, 6]"),
-        (Exchange::Pull, "TableRequest"),
+        (ExchangeMode::Push, "Table(PayloadId(0)) with [7, 4, 5, 6]"),
+        (ExchangeMode::PushPull, "TableExchange(PayloadId(0)) with [7, 4, 5, 6]"),
+        (ExchangeMode::Pull, "TableRequest"),
     ] {
         let config = config(exchange);
         let (mut member, mut state) = with_counters(&config, [7, 3, 5, 6]);
@@ -56,7 +56,7 @@ fn in_each_round_a_member_increments_its_counter_and_contacts_different_partners
 
 #[test]
 fn higher_counters_are_merged_and_count_as_heartbeats() {
-    let config = config(Exchange::Push);
+    let config = config(ExchangeMode::Push);
     let (mut member, mut state) = with_counters(&config, [7, 3, 5, 6]);
     let payload_id = member.payload_id(&[8, 2, 5, 9]);
     config.on_message(&mut state, member.at(50), NodeId(0), Time::ZERO, Message::Table(payload_id));
@@ -66,7 +66,7 @@ fn higher_counters_are_merged_and_count_as_heartbeats() {
 
 #[test]
 fn a_table_exchange_and_a_request_are_answered_with_the_merged_table() {
-    let config = config(Exchange::PushPull);
+    let config = config(ExchangeMode::PushPull);
     let (mut member, mut state) = with_counters(&config, [7, 3, 5, 6]);
     let payload_id = member.payload_id(&[8, 2, 4, 6]);
     config.on_message(&mut state, member.at(50), NodeId(0), Time::ZERO, Message::TableExchange(payload_id));
@@ -79,13 +79,13 @@ fn a_table_exchange_and_a_request_are_answered_with_the_merged_table() {
 #[test]
 fn after_a_restart_the_counter_continues_from_the_clock() {
     let mut member = Recorder::<u16>::new(CLUSTER, ME);
-    let state = config(Exchange::Push).start(member.at(42_500));
+    let state = config(ExchangeMode::Push).start(member.at(42_500));
     assert_eq!(state.counters.words(), [0, 42, 0, 0]);
 }
 
 #[test]
 fn a_reply_to_a_digest_contains_newer_entries_and_requests_the_others() {
-    let config = config(Exchange::Digests);
+    let config = config(ExchangeMode::Digests);
     let (mut member, mut state) = with_counters(&config, [7, 3, 5, 6]);
     config.on_timer(&mut state, member.at(3_000), RoundTimer(DueTime(Time::ZERO)));
     let output = member.take_output();
@@ -100,7 +100,7 @@ fn a_reply_to_a_digest_contains_newer_entries_and_requests_the_others() {
 
 #[test]
 fn newer_entries_of_a_reply_are_merged_and_requested_ones_are_sent() {
-    let config = config(Exchange::Digests);
+    let config = config(ExchangeMode::Digests);
     let (mut member, mut state) = with_counters(&config, [7, 3, 5, 6]);
     let reply = member.payload_id(&[2, 1, 1, 2, 9, 0, 0, 8]);
     let message = Message::DigestReply(EntryCount::new(4), reply);
@@ -118,7 +118,7 @@ fn newer_entries_of_a_reply_are_merged_and_requested_ones_are_sent() {
 
 #[test]
 fn a_delta_ends_the_exchange() {
-    let config = config(Exchange::Digests);
+    let config = config(ExchangeMode::Digests);
     let (mut member, mut state) = with_counters(&config, [7, 3, 5, 6]);
     // n1 is the member itself. A higher counter from before a restart is no heartbeat, but it continues from there.
     let delta = member.payload_id(&[9, 12, 4, 0]);
@@ -130,7 +130,7 @@ fn a_delta_ends_the_exchange() {
 
 #[test]
 fn messages_with_digests_have_the_size_of_their_entries() {
-    let config = config(Exchange::Digests);
+    let config = config(ExchangeMode::Digests);
     let entries = EntryCount::new;
     for (message, bytes) in [
         (Message::Digest(PayloadId(0)), 4 * 8),
@@ -144,7 +144,7 @@ fn messages_with_digests_have_the_size_of_their_entries() {
 
 #[test]
 fn a_member_that_avoids_dead_members_contacts_the_trusted_ones() {
-    let config = Gossip { avoid: ExcludedPartners::Dead, ..config(Exchange::Push) };
+    let config = Gossip { avoid: ExcludedPartners::Dead, ..config(ExchangeMode::Push) };
     assert!(config.properties(Cluster::of_peers(4)).reacts_to_verdicts);
     let (mut member, mut state) = with_counters(&config, [0; 4]);
     config.on_verdict(&mut state, &mut member, NodeId(0), Opinion::Dead);

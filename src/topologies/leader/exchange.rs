@@ -3,7 +3,7 @@
 use super::state::MemberState;
 use super::{BYTES_PER_NODE, DueTime, Leader, Message, Timer, majority, others};
 use crate::engine::cluster::NodeId;
-use crate::engine::exchange::{ClusterView, Exchange, Reply, ReplyMeaning, RoundDeadline, Rounds};
+use crate::engine::exchange::{ClusterView, Exchange, Reply, ReplyMeaning, RoundDeadline, RoundTimes};
 use crate::engine::time::Time;
 use crate::engine::traits::{Context, ElectionRole, Topology};
 
@@ -52,11 +52,11 @@ impl Leader {
     }
 
     /// Leaves a follower in the state that these heartbeats and its election timer would cause.
-    pub(super) fn follow_rounds(
+    pub(super) fn apply_rounds_to_follower(
         &self,
         state: &mut MemberState,
         context: &mut impl Context<Self>,
-        rounds: &Rounds,
+        rounds: &RoundTimes,
     ) {
         let mine =
             &rounds.receivers[rounds.receivers.partition_point(|receiver| receiver.node < context.me())];
@@ -76,11 +76,11 @@ impl Leader {
     }
 
     /// Leaves the leader in the state that these replies and its quorum checks would cause.
-    pub(super) fn lead_rounds(
+    pub(super) fn apply_rounds_to_leader(
         &self,
         state: &mut MemberState,
         context: &mut impl Context<Self>,
-        rounds: &Rounds,
+        rounds: &RoundTimes,
     ) {
         if !self.check_quorum {
             return;

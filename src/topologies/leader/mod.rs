@@ -27,7 +27,7 @@ use super::{
 };
 use crate::config::{TableReader, Word, default};
 use crate::engine::cluster::{Cluster, NodeId, NodeRole};
-use crate::engine::exchange::{ClusterView, Exchange, Rounds};
+use crate::engine::exchange::{ClusterView, Exchange, RoundTimes};
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{
     Authority, Context, ElectionRole, Opinion, PayloadId, Properties, Topology, Watches,
@@ -293,10 +293,17 @@ impl Topology for Leader {
         Timer::Heartbeat(DueTime(due))
     }
 
-    fn on_rounds_counted(&self, state: &mut MemberState, context: &mut impl Context<Self>, rounds: &Rounds) {
+    fn on_rounds_counted(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        rounds: &RoundTimes,
+    ) {
         match state.role {
-            ElectionRole::Leader => self.lead_rounds(state, context, rounds),
-            ElectionRole::Follower | ElectionRole::Candidate => self.follow_rounds(state, context, rounds),
+            ElectionRole::Leader => self.apply_rounds_to_leader(state, context, rounds),
+            ElectionRole::Follower | ElectionRole::Candidate => {
+                self.apply_rounds_to_follower(state, context, rounds)
+            }
         }
     }
 

@@ -17,7 +17,7 @@ use super::{
 };
 use crate::config::{TableReader, Word, default, optional};
 use crate::engine::cluster::{Cluster, NodeId};
-use crate::engine::exchange::{ClusterView, Exchange, PeriodStart, Reply, ReplyMeaning};
+use crate::engine::exchange::{ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning};
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Context, Opinion, Properties, Topology};
 
@@ -329,7 +329,7 @@ impl Topology for Pull {
         Some(Exchange {
             reply: Some(Reply { kind, meaning: ReplyMeaning::Response, timeout: Some(self.probe_timeout) }),
             shares_links: self.monitors.are_watched(),
-            period_start: self.heartbeat_schedule.period_start(PeriodStart::Reply),
+            interval_start: self.heartbeat_schedule.interval_start(IntervalStart::Reply),
             ..self.heartbeat_schedule.exchange(schedule_owner(view.me, subject), due_time)
         })
     }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::config::{TableReader, Word, default, optional};
 use crate::engine::cluster::NodeId;
-use crate::engine::exchange::{Exchange, Period, PeriodStart};
+use crate::engine::exchange::{Exchange, IntervalStart, JitteredInterval};
 use crate::engine::rng::RandomPurpose;
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Context, MissedTimers, Properties, Topology};
@@ -182,8 +182,8 @@ impl HeartbeatSchedule {
             .with_jitter(due, context.now(), || context.random_at_this_time(RandomPurpose::Jitter, member))
     }
 
-    fn period(&self) -> Period {
-        Period { interval: self.interval, jitter: self.jitter }
+    fn period(&self) -> JitteredInterval {
+        JitteredInterval { interval: self.interval, jitter: self.jitter }
     }
 
     /// Heartbeats by the schedule of `member`, without replies.
@@ -194,7 +194,7 @@ impl HeartbeatSchedule {
             reply: None,
             due,
             period: self.period(),
-            period_start: self.period_start(PeriodStart::AfterSending(Span::ZERO)),
+            interval_start: self.interval_start(IntervalStart::AfterSending(Span::ZERO)),
             jitter_of: member,
             shares_links: false,
             protocol_timeout: None,
@@ -202,9 +202,9 @@ impl HeartbeatSchedule {
     }
 
     /// What the interval is measured from, given when a heartbeat is `complete`.
-    pub fn period_start(&self, complete: PeriodStart) -> PeriodStart {
+    pub fn interval_start(&self, complete: IntervalStart) -> IntervalStart {
         match self.schedule {
-            IntervalMode::FixedRate => PeriodStart::Due,
+            IntervalMode::FixedRate => IntervalStart::Due,
             IntervalMode::FixedDelay => complete,
         }
     }

@@ -144,21 +144,19 @@ impl Quorum {
             None if dead => quorum_state.votes.entry(subject).or_default(),
             None => return,
         };
-        match (votes.iter().position(|(other, _)| *other == voter), expires.filter(|_| dead)) {
-            (Some(position), Some(expires)) => {
+        match (position_of(votes, voter), expires.filter(|_| dead)) {
+            (Ok(position), Some(expires)) => {
                 votes[position].1 = expires;
                 if votes.len() >= self.size as usize {
                     return; // The usual case: the vote is repeated, and the node is declared dead already.
                 }
             }
-            (None, Some(expires)) => {
-                votes.insert(votes.partition_point(|(other, _)| *other < voter), (voter, expires))
-            }
-            (Some(position), None) => _ = votes.remove(position),
-            (None, None) => (),
+            (Err(position), Some(expires)) => votes.insert(position, (voter, expires)),
+            (Ok(position), None) => _ = votes.remove(position),
+            (Err(_), None) => (),
         }
         let quorum_reached = votes.len() >= self.size as usize;
-        let only_lapsed = expires.is_none() && has_voted(votes, context.me());
+        let only_lapsed = expires.is_none() && position_of(votes, context.me()).is_ok();
         if votes.is_empty() {
             quorum_state.votes.remove(&subject);
         }
@@ -183,14 +181,18 @@ impl Quorum {
     }
 }
 
-fn has_voted(votes: &[(NodeId, Time)], voter: NodeId) -> bool {
-    votes.iter().any(|(other, _)| *other == voter)
+#[inline]
+fn position_of(votes: &[(NodeId, Time)], voter: NodeId) -> Result<usize, usize> {
+    votes.binary_search_by_key(&voter, |(other, _)| *other)
 }
 
 impl QuorumState {
     /// The nodes that `voter` considers dead.
     pub(in crate::topologies) fn considered_dead_by(&self, voter: NodeId) -> impl Iterator<Item = NodeId> {
-        self.votes.iter().filter(move |(_, votes)| has_voted(votes, voter)).map(|(subject, _)| *subject)
+        self.votes
+            .iter()
+            .filter(move |(_, votes)| position_of(votes, voter).is_ok())
+            .map(|(subject, _)| *subject)
     }
 
     /// Expired votes, as pairs of subject and voter.

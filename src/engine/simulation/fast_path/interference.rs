@@ -36,7 +36,7 @@ impl FaultTimes {
                 {
                     ()
                 }
-                Some((FaultTarget::Node(node), effect)) if !names_other_nodes(effect) => {
+                Some((FaultTarget::Node(node), effect)) if !affects_other_nodes(effect) => {
                     times.of_nodes.push((node_order.index_of(*node), *time));
                 }
                 _ => times.of_cluster.push(*time),
@@ -55,7 +55,7 @@ impl FaultTimes {
     }
 }
 
-fn names_other_nodes(effect: &FaultEffect) -> bool {
+fn affects_other_nodes(effect: &FaultEffect) -> bool {
     match effect {
         FaultEffect::Partition(partition) => !partition.sides.is_empty(),
         FaultEffect::Degradation(degradation) => degradation.links != DegradedLinks::ToAndFrom(Vec::new()),

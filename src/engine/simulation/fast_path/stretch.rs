@@ -1,6 +1,8 @@
 //! Calculates the rounds of one exchange, and reports their heartbeats to the detectors.
 
-use crate::engine::exchange::{Exchange, PeriodStart, ReceiverRounds, ReplyMeaning, RoundDeadline, Rounds};
+use crate::engine::exchange::{
+    Exchange, IntervalStart, ReceiverTimes, ReplyMeaning, RoundDeadline, RoundTimes,
+};
 use crate::engine::monitoring::{FailureDetector, QuietPair};
 use crate::engine::network::StableLink;
 use crate::engine::node_order::NodeIndex;
@@ -52,7 +54,7 @@ impl Stretch {
         &mut self,
         max: usize,
         links: &mut [QuietLink<'_>],
-        rounds: &mut Rounds,
+        rounds: &mut RoundTimes,
         detectors: &mut [FailureDetector<D>],
     ) {
         let mut count = self.calculate(max, links, rounds);
@@ -78,11 +80,11 @@ impl Stretch {
 
     /// Calculates when messages are sent and arrive. Returns how many rounds are complete in time. `rounds.sent` also
     /// contains the start of the round after them.
-    fn calculate(&self, max: usize, links: &[QuietLink<'_>], rounds: &mut Rounds) -> usize {
+    fn calculate(&self, max: usize, links: &[QuietLink<'_>], rounds: &mut RoundTimes) -> usize {
         rounds.sent.clear();
         rounds.sent.push(self.next.time);
-        match self.exchange.period_start {
-            PeriodStart::Reply | PeriodStart::Announcement => {
+        match self.exchange.interval_start {
+            IntervalStart::Reply | IntervalStart::Announcement => {
                 _ = match (links, &mut rounds.receivers[..]) {
                     // The usual case is compiled separately, without the loop over the links.
                     (links @ [_], receivers @ [_]) => {
@@ -93,7 +95,7 @@ impl Stretch {
                     }
                 }
             }
-            PeriodStart::Due | PeriodStart::AfterSending(_) => {
+            IntervalStart::Due | IntervalStart::AfterSending(_) => {
                 self.calculate_link_by_link(max, links, rounds)
             }
         }
@@ -107,7 +109,7 @@ impl Stretch {
     }
 
     /// For a schedule that does not depend on replies.
-    fn calculate_link_by_link(&self, max: usize, links: &[QuietLink<'_>], rounds: &mut Rounds) {
+    fn calculate_link_by_link(&self, max: usize, links: &[QuietLink<'_>], rounds: &mut RoundTimes) {
         let (mut start, period) = (self.next, self.exchange.period);
         let intervals_left = (self.until - start.time).nanos() / period.interval.nanos();
         let max = (intervals_left + 1).min(max as u64) as usize;
@@ -141,14 +143,14 @@ impl Stretch {
         &self,
         max: usize,
         links: &[QuietLink<'_>],
-        receivers: &mut [ReceiverRounds],
+        receivers: &mut [ReceiverTimes],
         starts: &mut Vec<Time>,
     ) -> Option<()> {
         for receiver in &mut *receivers {
             receiver.arrived.clear();
             receiver.replied.clear();
         }
-        let Exchange { period, period_start, .. } = self.exchange;
+        let Exchange { period, interval_start, .. } = self.exchange;
         let mut sent = self.next.time;
         while starts.len() <= max && sent < self.until {
             let (mut arrived, mut first_reply) = (sent, Time::NEVER);
@@ -164,7 +166,7 @@ impl Stretch {
             sent = if first_reply == Time::NEVER {
                 let timeout = sent + self.probe_timeout()?;
                 self.with_jitter(timeout + period.interval, timeout.just_after())
-            } else if period_start == PeriodStart::Announcement {
+            } else if interval_start == IntervalStart::Announcement {
                 first_reply + period.draw(self.jitter.at(arrived))
             } else {
                 self.with_jitter(first_reply + period.interval, first_reply)
@@ -176,16 +178,16 @@ impl Stretch {
 
     /// Whether rounds start exactly one interval apart.
     fn is_regular(&self) -> bool {
-        let Exchange { period, period_start, .. } = self.exchange;
-        period_start == PeriodStart::Due && period.jitter.is_none() && self.next.time == self.next.due
+        let Exchange { period, interval_start, .. } = self.exchange;
+        interval_start == IntervalStart::Due && period.jitter.is_none() && self.next.time == self.next.due
     }
 
     /// The start of the next round, for a schedule that does not depend on replies.
     #[inline(always)]
     fn following(&self, start: RoundStart) -> RoundStart {
         let period = &self.exchange.period;
-        let (due, now) = match self.exchange.period_start {
-            PeriodStart::AfterSending(delay) => (start.time + delay + period.interval, start.time + delay),
+        let (due, now) = match self.exchange.interval_start {
+            IntervalStart::AfterSending(delay) => (start.time + delay + period.interval, start.time + delay),
             _ => (period.next_due(start.due, start.time), start.time),
         };
         RoundStart { time: self.with_jitter(due, now), due }
@@ -197,11 +199,11 @@ impl Stretch {
     }
 
     /// The start of the round after the first `count`.
-    fn start_after(&self, count: usize, rounds: &Rounds) -> RoundStart {
-        let Exchange { period, period_start, .. } = self.exchange;
+    fn start_after(&self, count: usize, rounds: &RoundTimes) -> RoundStart {
+        let Exchange { period, interval_start, .. } = self.exchange;
         let time = rounds.sent[count];
         // Other schedules use the due time only to tell their timers apart.
-        if period_start != PeriodStart::Due || self.is_regular() {
+        if interval_start != IntervalStart::Due || self.is_regular() {
             return RoundStart { time, due: time };
         }
         let due = rounds.sent[..count].iter().fold(self.next.due, |due, sent| period.next_due(due, *sent));
@@ -235,7 +237,7 @@ impl Stretch {
 
     /// The heartbeat of a round on the link with this number.
     #[inline(always)]
-    fn heartbeat(&self, round: usize, link: usize, rounds: &Rounds) -> HeartbeatArrival {
+    fn heartbeat(&self, round: usize, link: usize, rounds: &RoundTimes) -> HeartbeatArrival {
         let receiver = &rounds.receivers[link];
         let (first_sent, first_arrived) = (rounds.sent[round], receiver.arrived[round]);
         let (exchange_started, sent, arrived) = match self.exchange.reply.map(|reply| reply.meaning) {
@@ -251,7 +253,7 @@ impl Stretch {
         &self,
         round: usize,
         links: &mut [QuietLink<'_>],
-        rounds: &Rounds,
+        rounds: &RoundTimes,
         detectors: &mut [FailureDetector<D>],
     ) -> bool {
         let is_in_time = links.iter().enumerate().all(|(number, link)| {
@@ -270,13 +272,13 @@ impl Stretch {
         &self,
         round: usize,
         links: &mut [QuietLink<'_>],
-        rounds: &Rounds,
+        rounds: &RoundTimes,
         detectors: &mut [FailureDetector<D>],
     ) {
         for (number, link) in links.iter_mut().enumerate() {
             let Some(pair) = link.pair.filter(|_| link.is_up) else { continue };
             let heartbeat = self.heartbeat(round, number, rounds);
-            let announced = (self.exchange.period_start == PeriodStart::Announcement)
+            let announced = (self.exchange.interval_start == IntervalStart::Announcement)
                 .then(|| rounds.sent[round + 1] - rounds.receivers[number].replied[round]);
             detectors.iter_mut().for_each(|detector| detector.heartbeat_counted(pair, heartbeat, announced));
             link.last_heartbeat = Some(heartbeat.arrived);
@@ -300,7 +302,7 @@ impl Stretch {
 }
 
 /// Replaces the rough arrival time of the last message of a round.
-fn make_exact(round: usize, links: &[QuietLink<'_>], rounds: &mut Rounds) {
+fn make_exact(round: usize, links: &[QuietLink<'_>], rounds: &mut RoundTimes) {
     for (link, receiver) in links.iter().zip(&mut rounds.receivers) {
         match &link.back {
             Some(back) => receiver.replied[round] = back.arrival(receiver.arrived[round]),

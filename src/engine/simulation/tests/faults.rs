@@ -168,7 +168,7 @@ fn a_partition_blocks_messages_that_are_sent_or_arrive_while_it_lasts() {
 
 #[test]
 fn a_slow_node_handles_messages_one_by_one_until_the_fault_ends() {
-    let slow = FaultEffect::SlowProcessing(Arc::new(TwoSeconds));
+    let slow = FaultEffect::SlowProcessing(Arc::new(TWO_SECONDS.clone()));
     let (lines, result) = run(&[(at(2), begin(1, M0, slow)), (at(6), end(1))], 14);
     let received: Vec<String> =
         of_node(&lines, "m0", 2).into_iter().filter(|line| line.contains("receives")).collect();
