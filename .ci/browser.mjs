@@ -13,7 +13,7 @@ const LIMIT = 1_500_000;
 const VIEWS = [
   {name: "light", width: 1280, height: 900, scheme: "light"},
   {name: "dark", width: 1280, height: 900, scheme: "dark"},
-  {name: "phone", width: 360, height: 740, scheme: "light"},
+  {name: "phone", width: 390, height: 800, scheme: "light"},
   {name: "phone-dark", width: 360, height: 740, scheme: "dark"},
 ];
 
@@ -116,6 +116,10 @@ async function checkPage(browser, path, view, report) {
   for (const what of await page.evaluate(wrongCharts)) fail(what);
   for (const what of await page.evaluate(injectedElements)) fail(`a text is not escaped: ${what}`);
   for (const what of await page.evaluate(elementsOutsideOfThePage)) fail(`too wide: ${what}`);
+  if (basename(path).startsWith("report-") && view.scheme === "light") {
+    const bottom = await page.$eval("figure.chart", (chart) => chart.getBoundingClientRect().bottom);
+    if (bottom > view.height) fail(`the first chart ends at ${bottom} pixels, below the first screen`);
+  }
   await page.screenshot({
     path: join(screenshots, `${basename(path, ".html")}-${view.name}.png`),
     fullPage: true,
@@ -125,7 +129,7 @@ async function checkPage(browser, path, view, report) {
     await checkTooltips(page, fail);
     if (view.name === "light" && basename(path) !== "huge.html") await checkControls(page, fail);
     await checkAccessibility(page, fail);
-    if (basename(path) === "report-run.html" && !view.name.startsWith("phone")) await readmeScreenshot(page, view);
+    if (basename(path) === "report-split-brain.html" && !view.name.startsWith("phone")) await readmeScreenshot(page, view);
   } catch (error) {
     fail(`exception: ${error.message}`);
   }
@@ -148,15 +152,11 @@ async function withoutScripts(browser, path, report) {
   await page.close();
 }
 
-/** Takes the screenshot for the README: two charts of the report of a run. */
+/** Takes the screenshot for the README: the answer and its chart. */
 async function readmeScreenshot(page, view) {
-  await page.setViewport({width: 920, height: 900, deviceScaleFactor: 2});
-  await page.evaluate(() => {
-    const kind = (figure) => JSON.parse(figure.querySelector('script[type="application/json"]').textContent).kind;
-    const shown = [...document.querySelectorAll("figure.chart")].filter((it) => ["stacked-bars", "lanes"].includes(kind(it)));
-    document.querySelector("main").replaceChildren(...shown);
-    document.querySelectorAll(".facts, #theme, footer").forEach((it) => it.remove());
-  });
+  await page.setViewport({width: 920, height: 400, deviceScaleFactor: 2});
+  await page.$$eval("section, .facts, #theme, footer", (others) => others.forEach((it) => it.remove()));
+  await page.mouse.move(0, 0);
   // Charts are drawn again for the new width.
   await new Promise((done) => setTimeout(done, 1000));
   await page.screenshot({path: join(screenshots, `readme-${view.name}.png`), fullPage: true});

@@ -57,7 +57,7 @@ fn drawings(
         points: (0..amount.curve_points)
             .map(|position| [position as f64, next() * (number + 1) as f64])
             .collect(),
-        band: Vec::new(),
+        ..Curve::default()
     });
     let curves = curves.collect();
     let vertical_lines =
@@ -103,7 +103,6 @@ fn drawings(
             value: (number % 3 > 0).then_some(value),
             low: Some(value * 0.5),
             high: Some(value * 2.0),
-            theory: (number % 2 > 0).then_some(value),
         }
     });
     let error_bars = error_bars.collect();
@@ -184,6 +183,7 @@ fn empty() -> Report {
         stepped: false,
         points: vec![[0.0, f64::NAN], [1.0, 0.0], [2.0, f64::INFINITY], [3.0, 1.0]],
         band: vec![[0.0, f64::NEG_INFINITY, f64::NAN]],
+        upper_limits: vec![[4.0, 0.5], [5.0, f64::NAN]],
     };
     let axis = |logarithmic| NumberAxis { label: "odd".into(), unit: AxisUnit::Share, logarithmic };
     let curves =

@@ -30,11 +30,12 @@ pub fn short_number(value: f64) -> String {
     format_number(format!("{value:.2e}").parse().unwrap_or(value))
 }
 
-/// Formats a duration in seconds for a sentence: `250 ms`, `12.6 s`, `5.5 min`, `3 h`.
+/// Formats a duration in seconds for a sentence: `250 ms`, `12.6 s`, `5.5 min`, `3 h`, or `never` for infinity.
 pub fn short_duration(seconds: f64) -> String {
     match seconds.abs() {
+        f64::INFINITY => "never".to_owned(),
         180.0..10_800.0 => format!("{} min", short_number(seconds / 60.0)),
-        10_800.0..f64::INFINITY => format!("{} h", short_number(seconds / 3600.0)),
+        10_800.0.. => format!("{} h", short_number(seconds / 3600.0)),
         _ => format_seconds(format!("{seconds:.2e}").parse().unwrap_or(seconds)),
     }
 }

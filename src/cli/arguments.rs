@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
 
-use super::error::CliError;
+use super::error::{CliError, print, stdout};
 use super::list::ListArguments;
 use super::measure::MeasureArguments;
 use super::report::ReportArguments;
@@ -18,6 +18,7 @@ use super::trace::TraceArguments;
 use super::tune::TuneArguments;
 use crate::config::{Document, InputFile, InputFiles, closest_match, printable};
 use crate::engine::time::Span;
+use crate::report::{Report, to_text};
 use crate::runner::{Experiment, Plan, PrecisionGoal, ScenarioText, Shard, available_memory};
 use crate::scenario::Scenario;
 use crate::scenario::built_in;
@@ -98,7 +99,7 @@ pub(super) struct SweepArguments {
     pub(super) sweeps: Vec<String>,
     /// Only simulate cells that match this condition: 'detector.timeout >= 2 * topology.interval'; can be repeated
     #[arg(long = "where", value_name = "CONDITION")]
-    pub(super) conditions: Vec<String>,
+    pub(super) filters: Vec<String>,
     /// Add runs to each cell until its 95 % interval is this narrow: 5%, '5% of wrong_opinions_per_pair_day, at most 200 runs'
     #[arg(long, value_name = "SHARE", value_parser = PrecisionGoal::read)]
     pub(super) precision: Option<PrecisionGoal>,
@@ -143,6 +144,9 @@ pub(super) fn parse_time(text: &str) -> Result<Span, String> {
 /// Where the results go.
 #[derive(Clone, Debug, Args)]
 pub(super) struct OutputOptions {
+    /// Print all details, not only the answer and the main figures
+    #[arg(long)]
+    pub(super) all: bool,
     /// Write the result tables to this folder
     #[arg(long, value_name = "DIR")]
     pub(super) out: Option<PathBuf>,
@@ -158,6 +162,20 @@ pub(super) struct OutputOptions {
     /// Print only errors to standard error
     #[arg(long, short)]
     pub(super) quiet: bool,
+}
+
+impl OutputOptions {
+    /// Prints a report in the requested format.
+    pub(super) fn print(&self, report: &Report) -> Result<(), CliError> {
+        match self.format {
+            OutputFormat::Table if self.all => print(to_text(report, true)),
+            OutputFormat::Table => {
+                print(to_text(report, false) + "More with --all, charts with --report FILE.html.\n")
+            }
+            OutputFormat::Json => Ok(report.data.write_json(stdout())?),
+            OutputFormat::Csv => Ok(report.data.write_csv(stdout())?),
+        }
+    }
 }
 
 #[derive(Debug, Args)]

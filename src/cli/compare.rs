@@ -3,23 +3,19 @@
 use std::path::{Path, PathBuf};
 
 use super::arguments::{CompareArguments, ComparisonInput, OutputFormat};
-use super::error::{CliError, print, print_to_stderr, stdout};
+use super::error::{CliError, print_to_stderr};
 use super::execution::Execution;
 use crate::config::printable;
 use crate::metrics::RunRecord;
-use crate::output::Page;
-use crate::output::{
-    ComparedScenario, ComparisonPageTexts, Summary, comparison_page, comparison_text, write_comparison,
-    write_differences_csv, write_differences_json, write_summaries_csv, write_summaries_json,
-};
+use crate::output::{ComparedScenario, Summary, comparison_report, differences_table, write_comparison};
+use crate::report::{DataTable, Report};
 use crate::runner::{CellResult, Experiment, Plan, ScenarioText};
 use crate::scenario::Scenario;
 
 pub(super) fn compare(arguments: &CompareArguments) -> Result<(), CliError> {
     let output = &arguments.options.output;
     if arguments.differences && output.format == OutputFormat::Table {
-        let reason =
-            "error: --differences needs --format csv or json; the table always shows the differences";
+        let reason = "error: --differences needs --format csv or json; in text, --all shows the differences";
         return Err(CliError::InvalidInput(reason.to_owned()));
     }
     let inputs = ComparisonInputs::read(arguments)?;
@@ -31,9 +27,17 @@ pub(super) fn compare(arguments: &CompareArguments) -> Result<(), CliError> {
         write_comparison(folder, &compared)?;
         execution.finish_folder([("digests", digests(&compared))])?;
     }
-    let reported = execution.write_report(|execution| Ok(page(&compared, &execution.experiment)));
+    let data = match arguments.differences {
+        true => differences_table(&compared),
+        false => DataTable {
+            columns: Summary::columns(),
+            rows: compared.iter().map(|one| one.summary.cells()).collect(),
+        },
+    };
+    let report = Report { data, ..comparison_report(&compared, execution.experiment.command.clone()) };
+    let reported = execution.write_report(|_| Ok(report.clone()));
     // The result is printed even if the report could not be written.
-    reported.and(print_comparison(&compared, output.format, arguments.differences))
+    reported.and(output.print(&report))
 }
 
 /// The scenarios to compare.
@@ -137,12 +141,6 @@ pub(super) fn read_results(folder: &Path) -> Result<(Scenario, Vec<RunRecord>), 
     Ok((scenario, records))
 }
 
-/// The HTML report.
-pub(super) fn page(compared: &[ComparedScenario], experiment: &Experiment) -> Page {
-    let command = experiment.command.clone();
-    comparison_page(compared, ComparisonPageTexts { command })
-}
-
 pub(super) fn print_warnings<'a>(scenarios: impl IntoIterator<Item = &'a Scenario>, quiet: bool) {
     for scenario in scenarios.into_iter().filter(|_| !quiet) {
         let warnings = scenario.warnings().into_iter();
@@ -164,20 +162,4 @@ fn print_notes(arguments: &CompareArguments, compared: &[ComparedScenario]) {
     if too_few && !output.quiet {
         print_to_stderr("warning: 95 % intervals are unreliable with fewer than 10 replications");
     }
-}
-
-fn print_comparison(
-    compared: &[ComparedScenario],
-    format: OutputFormat,
-    differences: bool,
-) -> Result<(), CliError> {
-    let summaries: Vec<&Summary> = compared.iter().map(|one| &one.summary).collect();
-    match (format, differences) {
-        (OutputFormat::Table, _) => return print(comparison_text(compared)),
-        (OutputFormat::Json, false) => write_summaries_json(&summaries, stdout())?,
-        (OutputFormat::Csv, false) => write_summaries_csv(&summaries, stdout())?,
-        (OutputFormat::Json, true) => write_differences_json(compared, stdout())?,
-        (OutputFormat::Csv, true) => write_differences_csv(compared, stdout())?,
-    }
-    Ok(())
 }

@@ -9,6 +9,7 @@ use super::signals::stop_on_interrupt;
 use crate::engine::simulation::RunControl;
 use crate::metrics::RunRecord;
 use crate::output::{Explanation, Summary};
+use crate::report::to_text;
 use crate::runner::{Journal, Plan, RunSink, Runner, Shard};
 use crate::scenario::Scenario;
 
@@ -26,7 +27,7 @@ pub(super) fn explain(arguments: &ExplainArguments) -> Result<(), CliError> {
         false => Explanation::of(&scenario),
     };
     print(match arguments.format {
-        ExplanationFormat::Text => explanation.text(),
+        ExplanationFormat::Text => to_text(&explanation.report(), true),
         ExplanationFormat::Json => explanation.json()?,
     })
 }

@@ -10,12 +10,11 @@ use super::error::{CliError, print};
 use super::execution::{Execution, REPORT_HELP, REPORT_SIGNATURE};
 use super::run::RunResults;
 use super::tune::Search;
-use super::{compare, sweep, sweep_results};
+use super::{sweep, sweep_results};
 use crate::config::{InputFiles, printable};
 use crate::files::{OutputFile, ResultsFolder};
-use crate::output::Page;
-use crate::output::{ComparedScenario, ComparisonPageTexts, comparison_page};
-use crate::report::to_html;
+use crate::output::{ComparedScenario, comparison_report};
+use crate::report::{Report, to_html};
 use crate::runner::Plan;
 
 #[derive(Debug, Args)]
@@ -30,11 +29,11 @@ pub(super) struct ReportArguments {
 
 pub(super) fn report(arguments: &ReportArguments) -> Result<(), CliError> {
     let write = output_target(&arguments.out, REPORT_SIGNATURE, REPORT_HELP)?;
-    let page = match &arguments.results[..] {
-        [folder] => page_of_results(folder)?,
-        folders => page_of_several_runs(folders)?,
+    let report = match &arguments.results[..] {
+        [folder] => report_of_results(folder)?,
+        folders => report_of_several_runs(folders)?,
     };
-    write(&to_html(&page.into()))
+    write(&to_html(&report))
 }
 
 /// Writes a complete text.
@@ -50,7 +49,7 @@ pub(super) fn output_target(path: &Path, signature: &str, help: &str) -> Result<
 }
 
 /// Creates the report for a folder of results: as the command that made them does, but without simulating.
-fn page_of_results(folder: &Path) -> Result<Page, CliError> {
+fn report_of_results(folder: &Path) -> Result<Report, CliError> {
     check_is_results(folder)?;
     let mut execution = Execution::of_results(folder)?;
     let experiment = &mut execution.experiment;
@@ -58,26 +57,26 @@ fn page_of_results(folder: &Path) -> Result<Page, CliError> {
         Some("sweep") => {
             let files = InputFiles::from_files(experiment.scenarios[0].files.clone());
             let plan = sweep::plan(experiment, files)?;
-            sweep_results::page(&plan, &mut execution)
+            sweep_results::report(&plan, &mut execution)
         }
-        Some("tune") => Search::of(experiment)?.run(&mut execution)?.page(&execution),
-        Some("compare") => page_of_comparison(&mut execution),
+        Some("tune") => Search::of(experiment)?.run(&mut execution)?.page(&execution).map(Report::from),
+        Some("compare") => report_of_comparison(&mut execution),
         _ => {
             let mut scenarios = experiment.read_scenarios().map_err(CliError::InvalidInput)?;
-            RunResults::simulate(&mut execution, scenarios.remove(0))?.page(&execution)
+            RunResults::simulate(&mut execution, scenarios.remove(0))?.report(&execution, true)
         }
     }
 }
 
-fn page_of_comparison(execution: &mut Execution<'_>) -> Result<Page, CliError> {
+fn report_of_comparison(execution: &mut Execution<'_>) -> Result<Report, CliError> {
     let plan =
         Plan::of_scenarios(execution.experiment.read_scenarios().map_err(CliError::InvalidInput)?, false);
     let compared = compared_scenarios(&plan, execution)?;
-    Ok(compare::page(&compared, &execution.experiment))
+    Ok(comparison_report(&compared, execution.experiment.command.clone()))
 }
 
 /// Creates the report for several folders of runs, compared with the first.
-fn page_of_several_runs(folders: &[PathBuf]) -> Result<Page, CliError> {
+fn report_of_several_runs(folders: &[PathBuf]) -> Result<Report, CliError> {
     let compared = |folder: &PathBuf| {
         check_is_results(folder)?;
         let (scenario, records) = read_results(folder)?;
@@ -87,7 +86,7 @@ fn page_of_several_runs(folders: &[PathBuf]) -> Result<Page, CliError> {
     let names: Vec<_> = folders.iter().map(|folder| folder.to_string_lossy()).collect();
     let words: Vec<&str> = ["hbsim", "report"].into_iter().chain(names.iter().map(AsRef::as_ref)).collect();
     let command = command_line(&words, &[]);
-    Ok(comparison_page(&compared, ComparisonPageTexts { command }))
+    Ok(comparison_report(&compared, command))
 }
 
 /// Returns an error if a folder contains no results.

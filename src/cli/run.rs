@@ -3,16 +3,15 @@
 use std::io;
 
 use super::arguments::{OutputFormat, RunArguments};
-use super::error::{CliError, print, print_to_stderr, stdout};
+use super::error::{CliError, print_to_stderr};
 use super::execution::Execution;
 use crate::engine::outcome::run_outcome::MAX_PAIRS;
 use crate::metrics::RunRecord;
-use crate::output::Page;
 use crate::output::{
-    ChartData, EventsOverTime, ExampleRun, NotesStatus, RunFiles, RunPage, ShownNodes, Summary, Timeline,
-    check_expectation, run_report, write_scenario, write_summaries_csv, write_summaries_json,
+    ChartData, RunFiles, RunReport, Summary, Timeline, check_expectation, write_scenario, write_summaries_csv,
 };
-use crate::runner::{CellResult, Experiment, Plan, RunCost, RunnerError, ScenarioRunner};
+use crate::report::{DataTable, Report};
+use crate::runner::{CellResult, Plan};
 use crate::scenario::Scenario;
 
 pub(super) fn run(arguments: &RunArguments) -> Result<(), CliError> {
@@ -31,9 +30,10 @@ pub(super) fn run(arguments: &RunArguments) -> Result<(), CliError> {
     )?;
     let results = RunResults::simulate(&mut execution, scenario)?;
     results.finish_folder(&mut execution, output.quiet)?;
-    let reported = execution.write_report(|execution| results.page(execution));
+    let report = results.report(&execution, output.all || output.report.is_some())?;
+    let reported = execution.write_report(|_| Ok(report.clone()));
     // The result is printed even if the report could not be written.
-    let printed = results.print(&execution.experiment, output.format);
+    let printed = output.print(&report);
     reported.and(printed).and(results.check_expectations(output.quiet))
 }
 
@@ -53,7 +53,6 @@ pub(super) struct RunResults {
     records: Vec<RunRecord>,
     summary: Summary,
     chart_data: ChartData,
-    over_time: EventsOverTime,
     /// The numbers of wrong opinions and of pairs that the tables do not list.
     left_out: [u64; 2],
 }
@@ -68,8 +67,8 @@ impl RunResults {
         let plan = Plan::of_scenarios(vec![scenario.clone()], counts_by_second);
         let create_files = |folder| RunFiles::create(folder, &scenario, counts_by_second);
         let mut files = execution.folder().map(create_files).transpose()?;
-        let (mut chart_data, mut over_time) = (ChartData::of(&scenario), EventsOverTime::of(&scenario));
-        execution.simulate(&plan, &mut [&mut files, &mut chart_data, &mut over_time])?;
+        let mut chart_data = ChartData::of(&scenario);
+        execution.simulate(&plan, &mut [&mut files, &mut chart_data])?;
         let left_out =
             files.as_ref().map_or([0; 2], |files| [files.wrong_opinions_left_out, files.pairs_left_out]);
         files.map_or(Ok(()), RunFiles::finish)?;
@@ -77,7 +76,7 @@ impl RunResults {
         execution.report_budget(records.len() as u64, scenario.replications.into(), "runs")?;
         scenario.replications = records.len() as u32;
         let summary = Summary::of(&scenario, &records);
-        Ok(RunResults { scenario, records, summary, chart_data, over_time, left_out })
+        Ok(RunResults { scenario, records, summary, chart_data, left_out })
     }
 
     fn finish_folder(&self, execution: &mut Execution<'_>, quiet: bool) -> Result<(), CliError> {
@@ -106,43 +105,16 @@ impl RunResults {
         ])
     }
 
-    /// The HTML report.
-    pub(super) fn page(&self, execution: &Execution<'_>) -> Result<Page, CliError> {
+    /// The report. One run is simulated again if its timeline is shown.
+    pub(super) fn report(&self, execution: &Execution<'_>, with_details: bool) -> Result<Report, CliError> {
         let RunResults { scenario, records, summary, chart_data, .. } = self;
-        let source = (notes_status(&execution.experiment), execution.experiment.command.clone());
-        let example_run = self.simulate_example_run(execution)?;
-        Ok(RunPage::new(scenario, (summary, records), chart_data, source, example_run).page())
-    }
-
-    /// Simulates the most interesting run again for the timeline: first to select nodes, then to record their events.
-    /// Whether this is done depends only on the scenario, so that the report is always the same.
-    fn simulate_example_run(&self, execution: &Execution<'_>) -> Result<ExampleRun, CliError> {
-        let scenario = &self.scenario;
-        let simulation = ScenarioRunner { scenario, by_second: false };
-        let RunCost { events, memory_bytes, .. } = RunCost::of(&simulation);
-        if events > MAX_EVENTS_TO_REPEAT || memory_bytes > MAX_BYTES_TO_REPEAT {
-            return Ok(ExampleRun::TooLong);
-        }
-        let replication = ExampleRun::choose(&self.records);
-        let simulate = |event_filter| {
-            simulation.simulate(replication, event_filter, &execution.control).ok_or(RunnerError::Interrupted)
+        let run = RunReport { experiment: &execution.experiment, scenario, summary, records, chart_data };
+        let timeline = match with_details || run.needs_timeline() {
+            true => Timeline::simulate(scenario, records, &execution.control)?,
+            false => None,
         };
-        let shown_nodes = ShownNodes::of(scenario, replication, &simulate(None)?.outcome);
-        let event_log = simulate(Some(shown_nodes.event_filter()))?.event_log;
-        Ok(ExampleRun::Shown(replication, Box::new(Timeline::of(scenario, &shown_nodes, &event_log))))
-    }
-
-    fn print(&self, experiment: &Experiment, format: OutputFormat) -> Result<(), CliError> {
-        let summaries = std::slice::from_ref(&self.summary);
-        match format {
-            OutputFormat::Table => {
-                let results = (&self.summary, &self.records[..]);
-                return print(run_report(&self.scenario, results, &self.over_time, notes_status(experiment)));
-            }
-            OutputFormat::Json => write_summaries_json(summaries, stdout())?,
-            OutputFormat::Csv => write_summaries_csv(summaries, stdout())?,
-        }
-        Ok(())
+        let data = DataTable { columns: Summary::columns(), rows: vec![summary.cells()] };
+        Ok(Report { data, ..run.report(timeline.as_ref(), with_details) })
     }
 
     /// Checks every `[[expect]]` and prints the result. Goals that were not met are printed even with `--quiet`.
@@ -157,13 +129,4 @@ impl RunResults {
         }
         if all_goals_met { Ok(()) } else { Err(CliError::GoalNotMet) }
     }
-}
-
-/// The example run is only simulated again if it has fewer events and needs less memory than this.
-const MAX_EVENTS_TO_REPEAT: f64 = 2e7;
-const MAX_BYTES_TO_REPEAT: f64 = 2e9;
-
-/// Whether the notes of the scenario's author still apply.
-fn notes_status(experiment: &Experiment) -> NotesStatus {
-    if experiment.changes_scenarios() { NotesStatus::Outdated } else { NotesStatus::Current }
 }

@@ -6,7 +6,8 @@ use super::error::{CliError, print};
 use super::execution::Execution;
 use super::sweep_results::SweepResults;
 use crate::config::InputFiles;
-use crate::output::{align_columns, format_number};
+use crate::numbers::format_number;
+use crate::report::ReportTable;
 use crate::runner::{Experiment, Plan, format_bytes};
 use crate::sweep::Sweep;
 
@@ -31,7 +32,7 @@ impl SweepArguments {
     fn sweep_options(&self) -> Vec<(String, String)> {
         let option = |name: &str, value: &String| (name.to_owned(), value.clone());
         let sweeps = self.sweeps.iter().map(|sweep| option("--sweep", sweep));
-        let conditions = self.conditions.iter().map(|condition| option("--where", condition));
+        let conditions = self.filters.iter().map(|condition| option("--where", condition));
         let precision = self.precision.map(|precision| option("--precision", &precision.to_string()));
         sweeps.chain(conditions).chain(precision).collect()
     }
@@ -53,9 +54,10 @@ fn print_cost(plan: &Plan, arguments: &SweepArguments) -> Result<(), CliError> {
     let options = &arguments.options;
     let possible = options.resources.threads(plan, options.output.out.is_none());
     let threads = *possible.as_ref().unwrap_or(&1);
-    let mut lines = vec![["cell".to_owned()].into_iter().chain(plan.columns()).collect::<Vec<_>>()];
-    lines[0]
-        .extend(["runs", "events per run", "estimated time", "memory per run", "group"].map(str::to_owned));
+    let costs = ["runs", "events per run", "estimated time", "memory per run", "group"].map(str::to_owned);
+    let names = ["cell".to_owned()].into_iter().chain(plan.columns()).chain(costs);
+    let columns: Vec<String> = names.map(|name| format!("#{name}")).collect();
+    let mut lines = Vec::new();
     let (mut events, mut seconds, mut memory) = (0.0, 0.0, 0.0_f64);
     for cell in 0..plan.cells() {
         let group = plan.group_of(cell);
@@ -77,7 +79,7 @@ fn print_cost(plan: &Plan, arguments: &SweepArguments) -> Result<(), CliError> {
     }
     print(format!(
         "{}\n{} cells in {} groups with shared simulations: {} events, about {} on {threads} threads, up to {} of memory\n",
-        align_columns(lines.iter()),
+        ReportTable::new(&columns, lines).to_text(),
         format_number(f64::from(plan.cells())),
         format_number(f64::from(plan.groups())),
         format_number(events),

@@ -32,7 +32,7 @@ pub(super) struct TuneArguments {
     #[arg(long = "over", value_name = "PATH=VALUES")]
     axes: Vec<String>,
     /// Only use settings that match this condition: 'detector.timeout >= 2 * topology.interval'; can be repeated
-    #[arg(long = "where", value_name = "CONDITION")]
+    #[arg(id = "where", long = "where", value_name = "CONDITION")]
     conditions: Vec<String>,
     /// How often to refine the search; each time the steps of ranges are halved
     #[arg(long, value_name = "N", default_value_t = DEFAULT_ROUNDS, value_parser = clap::value_parser!(u32).range(1..=8))]

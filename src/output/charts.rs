@@ -1,7 +1,7 @@
 //! Shared parts of all report pages: sections, tables, axes, and estimates as text or as error bars.
 
 use crate::engine::ENGINE_REVISION;
-use crate::numbers::format_number;
+use crate::numbers::{format_number, round_to_two_digits};
 use crate::output::Section;
 use crate::report::ReportTable;
 use crate::report::chart::{AxisUnit, ErrorBar, NumberAxis};
@@ -91,7 +91,6 @@ pub(in crate::output) fn error_bar(
         value: (!is_bound).then(|| round_for_chart(estimate.value)),
         low: low.filter(|_| !is_bound),
         high,
-        theory: None,
     }
 }
 
@@ -117,7 +116,7 @@ pub(in crate::output) fn upper_bound(estimate: Estimate) -> f64 {
 pub(in crate::output) fn format_estimate(estimate: Estimate, format: impl Fn(f64) -> String) -> String {
     match estimate.interval {
         Some(Interval { high, .. }) if is_bound(estimate) => format!("none seen; at most {}", format(high)),
-        Some(Interval { low, high }) if low == high => format(estimate.value),
+        Some(Interval { low, high }) if format(low) == format(high) => format(estimate.value),
         Some(Interval { low, high }) if high.is_infinite() => {
             format!("{} ({} … no upper limit)", format(estimate.value), format(low))
         }
@@ -131,4 +130,37 @@ pub(in crate::output) fn format_estimate(estimate: Estimate, format: impl Fn(f64
 /// The version of the program that made the page.
 pub(in crate::output) fn version() -> String {
     format!("engine revision {ENGINE_REVISION}")
+}
+
+/// The 95 % interval alone; empty if there is none.
+pub(in crate::output) fn interval_text(estimate: Estimate, format: impl Fn(f64) -> String) -> String {
+    match estimate.interval.filter(|interval| interval.low.is_finite()) {
+        Some(Interval { low, high }) if high.is_infinite() => format!("at least {}", format(low)),
+        Some(Interval { high, .. }) if is_bound(estimate) => format!("at most {}", format(high)),
+        Some(Interval { low, high }) if low == high => "the same in all runs".to_owned(),
+        Some(Interval { low, high }) => format!("{} … {}", format(low), format(high)),
+        None => String::new(),
+    }
+}
+
+/// A value with half the width of its 95 % interval: `12.6 s ±0.7 %`.
+pub(in crate::output) fn with_margin(estimate: Estimate, format: fn(f64) -> String) -> String {
+    let percent = estimate.interval.map(|Interval { low, high }| 50.0 * (high - low) / estimate.value);
+    match percent.filter(|percent| percent.is_finite() && *percent >= 0.05) {
+        Some(percent) => format!("{} ±{percent:.*} %", format(estimate.value), usize::from(percent < 10.0)),
+        None => format(estimate.value),
+    }
+}
+
+/// A value, or `<0.25` for the upper limit if no event was seen.
+pub(in crate::output) fn value_or_limit(estimate: Estimate, format: fn(f64) -> String) -> String {
+    match is_bound(estimate) {
+        true => format!("<{}", format(round_to_two_digits(upper_bound(estimate)))),
+        false => format(estimate.value),
+    }
+}
+
+/// Whether two values differ by enough to matter: by more than 2 %.
+pub(in crate::output) fn differ(one: f64, other: f64) -> bool {
+    one.max(other) > 1.02 * one.min(other)
 }

@@ -1,15 +1,16 @@
 //! Compares theory with the simulation: each claim with its formula, its numbers, and whether the runs agree.
 
-use std::fmt::Write as _;
-
 use serde::Serialize;
 
-use super::numbers::{format_number, format_seconds};
+use super::charts::interval_text;
+use super::numbers::{counted, format_number, format_seconds};
+use super::predicted_detection;
+use super::setup::{cluster_text, conditions_text};
 use super::summary::Summary;
 use crate::metrics;
 use crate::metrics::{CrashDuration, Formula, Metric, RunRecord};
-use crate::report::push_wrapped;
 use crate::report::serialize_precisely;
+use crate::report::{Block, Report, ReportTable};
 use crate::scenario::Scenario;
 use crate::statistics::special::student_quantile;
 use crate::statistics::{self, Estimate, Interval};
@@ -83,65 +84,59 @@ impl<'a> Explanation<'a> {
         )
     }
 
-    /// The text, at most 80 columns wide.
-    pub fn text(&self) -> String {
-        let mut page = String::new();
-        let scenario = self.scenario;
-        push_wrapped(&mut page, "", &scenario.name);
-        push_wrapped(&mut page, "  ", &scenario.about);
-        page.push('\n');
-        let heading = match self.simulated {
-            true => ["theory", "simulated", "  95 % interval"],
-            false => ["theory", "", ""],
+    /// The report.
+    pub fn report(&self) -> Report {
+        let answer = match predicted_detection(self.scenario) {
+            Some(detection) => format!("The detection time in theory: {detection}."),
+            None => "No formula gives the detection time; hbsim run simulates it.".to_owned(),
         };
-        let _ = writeln!(page, "{}", row("", heading).trim_end());
+        let setup =
+            format!("{} The cluster runs {}.", cluster_text(self.scenario), conditions_text(self.scenario));
+        Report { answer, setup, overview: self.blocks(), ..Report::default() }
+    }
+
+    /// Whether theory and simulation agree, the claims, and their formulas.
+    pub(super) fn blocks(&self) -> Vec<Block> {
+        let mut blocks = vec![Block::Paragraph(self.conclusion())];
+        let (mut rows, mut formulas) = (Vec::new(), Vec::new());
+        let columns = &["", "#theory", "#simulated", ""][..if self.simulated { 4 } else { 2 }];
         for topic in ClaimTopic::ALL {
-            let claims: Vec<ClaimText> = self.claim_texts_of(topic).collect();
-            if !claims.is_empty() {
-                let _ = writeln!(page, "{}", topic.word());
+            let claims: Vec<_> = self.claims.iter().filter(|(claim, _)| claim.topic == topic).collect();
+            if claims.is_empty() {
+                continue;
             }
-            claims.iter().for_each(|claim| claim.write_to(&mut page));
+            rows.push([vec![topic.word().to_owned()], vec![String::new(); columns.len() - 1]].concat());
+            rows.extend(claims.iter().map(|(claim, simulated)| claim_row(claim, simulated.as_ref())));
+            let facts = claims
+                .iter()
+                .map(|(claim, simulated)| (claim.description.clone(), derivation(claim, simulated.as_ref())));
+            formulas.extend([
+                Block::Paragraph(format!("Formulas for {}:", topic.word())),
+                Block::Facts(facts.collect()),
+            ]);
         }
-        page.push('\n');
-        push_wrapped(&mut page, "", &self.conclusion());
-        page
-    }
-
-    /// All claims as text, ordered by topic.
-    pub(super) fn claim_texts(&self) -> Vec<ClaimText> {
-        ClaimTopic::ALL.into_iter().flat_map(|topic| self.claim_texts_of(topic)).collect()
-    }
-
-    fn claim_texts_of(&self, topic: ClaimTopic) -> impl Iterator<Item = ClaimText> {
-        let claims = self.claims.iter().filter(move |(claim, _)| claim.topic == topic);
-        claims.map(|(claim, simulated)| ClaimText::of(claim, simulated.as_ref()))
-    }
-
-    /// The assumptions, and the result of the comparison.
-    pub(super) fn conclusion(&self) -> String {
-        let assumptions = "Theory assumes that crashes happen at random times within the interval.";
-        if !self.simulated {
-            return format!("{assumptions} Add --run to compare it with the simulation.");
+        blocks.push(Block::Table(ReportTable::new(columns, rows)));
+        blocks.extend(formulas);
+        blocks.push(Block::Note(
+            "Theory assumes that crashes happen at random times within the interval.".to_owned(),
+        ));
+        if self.simulated {
+            let rule = "A mean disagrees if it lies outside the 99.99 % interval. A limit disagrees if any value exceeds it.";
+            blocks.push(Block::Note(rule.to_owned()));
         }
+        blocks
+    }
+
+    fn conclusion(&self) -> String {
         let (agreed, disagreeing) = self.verdicts();
-        let undecided = self.claims.iter().filter(|(_, simulated)| {
-            let verdict = simulated.as_ref().map(|simulated| &simulated.verdict);
-            verdict.is_some_and(|verdict| matches!(verdict, Agreement::CannotTell(why) if !why.is_empty()))
-        });
-        let undecided = match undecided.count() {
-            0 => String::new(),
-            count => format!(" {count} cannot be decided."),
-        };
-        let verdict = match disagreeing.len() {
-            0 => format!("{agreed} claims agree, none disagrees.{undecided}"),
-            count => {
-                format!("{agreed} claims agree, {count} disagree: {}.{undecided}", disagreeing.join("; "))
+        let agreed = counted(agreed as f64, "claim");
+        match (self.simulated, disagreeing.is_empty()) {
+            (false, _) => "Add --run to compare theory with the simulation.".to_owned(),
+            (true, true) => format!("The simulation confirms {agreed} and contradicts none."),
+            (true, false) => {
+                format!("The simulation confirms {agreed} and contradicts these: {}.", disagreeing.join("; "))
             }
-        };
-        format!(
-            "{assumptions} {verdict} A mean disagrees if it lies outside the 99.99 % confidence interval, which is wider \
-            than the interval shown. A limit disagrees if any value exceeds it."
-        )
+        }
     }
 
     /// The claims as a JSON object.
@@ -274,85 +269,48 @@ fn agreement_of(claim: &TheoryClaim, Interval { low, high }: Interval) -> Agreem
     if agrees { Agreement::Agrees } else { Agreement::Disagrees }
 }
 
-/// A claim as text.
-pub(super) struct ClaimText {
-    /// The topic of the claim.
-    pub(super) topic: &'static str,
-    /// The claim itself.
-    pub(super) what: String,
-    /// The formula with its numbers, or why there is none.
-    pub(super) derivation: String,
-    /// The predicted value.
-    pub(super) theory: String,
-    /// The measured value.
-    pub(super) simulated: String,
-    /// The 95 % interval of the measured value.
-    pub(super) interval: String,
-    /// Whether both agree; empty if there is nothing to compare.
-    pub(super) verdict: String,
+/// The claim and its value. If it was simulated, also the measured value and whether both agree.
+fn claim_row(claim: &TheoryClaim, simulated: Option<&SimulatedValue>) -> Vec<String> {
+    let format = |value: f64| format_value(claim.unit, value);
+    let theory = match claim.value {
+        PredictedValue::Exactly(value) => format(value),
+        PredictedValue::AtLeast(value) => format!("≥ {}", format(value)),
+        PredictedValue::AtMost(value) => format!("≤ {}", format(value)),
+        PredictedValue::Unknown(_) => "unknown".to_owned(),
+    };
+    let mut row = vec![format!("  {}", claim.description), theory];
+    if let Some(SimulatedValue { value, verdict, .. }) = simulated {
+        let verdict = match verdict {
+            Agreement::Agrees => "agrees",
+            Agreement::Disagrees => "DISAGREES",
+            Agreement::CannotTell(why) if why.is_empty() || claim.value.number().is_none() => "",
+            Agreement::CannotTell(_) => "cannot tell",
+        };
+        row.extend([value.map(format).unwrap_or_default(), verdict.to_owned()]);
+    }
+    row
 }
 
-impl ClaimText {
-    fn of(claim: &TheoryClaim, simulated: Option<&SimulatedValue>) -> ClaimText {
-        let format = |value: f64| format_value(claim.unit, value);
-        let theory = match &claim.value {
-            PredictedValue::Exactly(value) => format(*value),
-            PredictedValue::AtLeast(value) => format!("≥ {}", format(*value)),
-            PredictedValue::AtMost(value) => format!("≤ {}", format(*value)),
-            PredictedValue::Unknown(_) => "unknown".to_owned(),
-        };
-        let value = simulated.and_then(|simulated| simulated.value);
-        let interval = match simulated.and_then(|simulated| simulated.interval) {
-            Some(Interval { high, .. }) if value == Some(0.0) && high > 0.0 => format!("< {}", format(high)),
-            Some(Interval { low, high }) if low == high => "the same in all runs".to_owned(),
-            Some(Interval { low, high }) if high.is_infinite() => format!("> {}", format(low)),
-            Some(Interval { low, high }) => format!("{} … {}", format(low), format(high)),
-            None => String::new(),
-        };
-        let verdict =
-            match simulated.filter(|_| claim.value.number().is_some()).map(|simulated| &simulated.verdict) {
-                None => String::new(),
-                Some(Agreement::Agrees) => "agrees".to_owned(),
-                Some(Agreement::Disagrees) => "DISAGREES".to_owned(),
-                Some(Agreement::CannotTell(why)) if why.is_empty() => String::new(),
-                Some(Agreement::CannotTell(why)) => format!("cannot tell: {why}"),
-            };
-        ClaimText {
-            topic: claim.topic.word(),
-            what: claim.description.clone(),
-            derivation: derivation(claim),
-            theory,
-            simulated: value.map(format).unwrap_or_default(),
-            interval,
-            verdict,
-        }
-    }
-
-    /// Adds the claim to the text.
-    fn write_to(&self, page: &mut String) {
-        let interval = format!("  {}", self.interval);
-        let cells = [&self.theory[..], &self.simulated, &interval];
-        let _ = writeln!(page, "{}", row(&format!("  {}", self.what), cells).trim_end());
-        push_wrapped(page, "    ", &self.derivation);
-        push_wrapped(page, "    ", &self.verdict);
-    }
-}
-
-/// The formula with its numbers, or why there is none.
-fn derivation(claim: &TheoryClaim) -> String {
-    match &claim.value {
-        PredictedValue::Unknown(why) => format!("simulated, not calculated: {why}"),
+/// The formula with its numbers, or why there is none, and how sure the simulation is.
+fn derivation(claim: &TheoryClaim, simulated: Option<&SimulatedValue>) -> String {
+    let formula = match &claim.value {
+        PredictedValue::Unknown(why) => format!("no formula: {why}"),
         _ if claim.numbers.is_empty() => claim.formula.clone(),
         _ => format!("{} = {}", claim.formula, claim.numbers),
+    };
+    match simulated {
+        Some(SimulatedValue { verdict: Agreement::CannotTell(why), .. }) if !why.is_empty() => {
+            format!("{formula}; cannot tell: {why}")
+        }
+        Some(&SimulatedValue { value: Some(value), interval: interval @ Some(_), .. })
+            if value.is_finite() =>
+        {
+            let interval =
+                interval_text(Estimate { value, interval }, |value| format_value(claim.unit, value));
+            format!("{formula}; simulated (95 %): {interval}")
+        }
+        _ => formula,
     }
-}
-
-/// A line of the table.
-fn row(label: &str, [theory, value, interval]: [&str; 3]) -> String {
-    const LABEL: usize = 32;
-    // A long label takes space from the next column.
-    let space = (LABEL + 12).saturating_sub(label.chars().count().max(LABEL));
-    format!("{label:<LABEL$}{theory:>space$}{value:>12}{interval}")
 }
 
 fn format_value(unit: ValueUnit, value: f64) -> String {

@@ -1,8 +1,9 @@
 //! A table of what theory predicts for several scenarios.
 
 use super::numbers::{format_number, format_seconds, format_seconds_in_one_unit, precise_number};
-use super::sweep::align_columns_by_name;
 use crate::engine::time::Span;
+use crate::metrics::DetectedBy;
+use crate::report::ReportTable;
 use crate::scenario::Scenario;
 use crate::theory::{PredictedValue, Prediction, timeout_range};
 
@@ -114,17 +115,37 @@ fn format_range(min: Span, max: Span) -> String {
     format!("{min}–{max} {unit}")
 }
 
-const HEADINGS: [[&str; 8]; 2] = [
-    ["", "", "heartbeat", "", "detection", "", "", "messages"],
-    ["scenario", "nodes", "interval", "timeout", "best", "mean", "worst", "per s"],
-];
+/// The predicted detection time, if theory knows its limits.
+pub fn predicted_detection(scenario: &Scenario) -> Option<String> {
+    let Prediction { detected_by, earliest, mean, latest, .. } = Prediction::of(scenario);
+    let earliest = format_seconds(earliest.number()?);
+    let limits = match latest.number() {
+        Some(latest) => format!("{earliest} to {}", format_seconds(latest)),
+        None => format!("at least {earliest}"),
+    };
+    let mean = match mean {
+        PredictedValue::Exactly(mean) => format!(", mean {}", format_seconds(mean)),
+        PredictedValue::AtLeast(mean) => format!(", mean at least {}", format_seconds(mean)),
+        PredictedValue::AtMost(mean) => format!(", mean at most {}", format_seconds(mean)),
+        PredictedValue::Unknown(_) => String::new(),
+    };
+    let observer = if detected_by == DetectedBy::First { " by the first observer" } else { "" };
+    Some(format!("{limits}{mean}{observer}"))
+}
 
 /// The table with a row for each scenario.
 pub fn predictions_table(all: &[SystemPrediction]) -> String {
-    let headings = HEADINGS.map(|line| line.map(str::to_owned).to_vec());
-    let lines: Vec<Vec<String>> =
-        headings.into_iter().chain(all.iter().map(SystemPrediction::cells)).collect();
-    align_columns_by_name(lines.iter())
+    let columns = [
+        "scenario",
+        "#nodes",
+        "#heartbeat\ninterval",
+        "#timeout",
+        "#detection\nbest",
+        "#mean",
+        "#worst",
+        "#messages\nper s",
+    ];
+    ReportTable::new(&columns, all.iter().map(SystemPrediction::cells).collect()).to_text()
 }
 
 const COLUMNS: [&str; 13] = [

@@ -33,6 +33,11 @@ impl Summary {
         find_estimate(&self.estimates, name)
     }
 
+    /// The value of a measure; zero if there is nothing to measure.
+    pub fn value(&self, name: &str) -> f64 {
+        self.estimate(name).map_or(0.0, |estimate| estimate.value)
+    }
+
     /// Summarises all runs of a scenario.
     pub fn of(scenario: &Scenario, records: &[RunRecord]) -> Summary {
         let mut digest = Digest::default();

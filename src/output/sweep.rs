@@ -1,12 +1,8 @@
 //! The results of a sweep: a row for each cell, with a column for each swept key.
 
-mod heatmap;
-mod matrix;
-pub(super) mod page;
-mod shades;
-mod table;
+mod report;
 
-pub use table::CellTable;
+pub use report::SweepReport;
 
 use std::fmt::Write as _;
 
@@ -22,6 +18,8 @@ pub struct CellRow {
     pub labels: Vec<String>,
     /// The estimates of all measures.
     pub summary: Summary,
+    /// The network and the faults in words.
+    conditions: String,
     /// The calculated rate of false positives per node and day, if theory knows it.
     pub calculated_false_positives: Option<f64>,
 }
@@ -33,7 +31,13 @@ impl CellRow {
         // With a single observer, the rate of a pair is also the rate of the node.
         let has_single_observer = scenario.topology_model().has_single_observer;
         let calculated_false_positives = summary.calculated.filter(|_| has_single_observer);
-        CellRow { cell, labels, summary, calculated_false_positives }
+        CellRow {
+            cell,
+            labels,
+            summary,
+            conditions: super::setup::conditions_text(scenario),
+            calculated_false_positives,
+        }
     }
 }
 
@@ -76,11 +80,6 @@ pub fn align_columns<'a>(lines: impl Iterator<Item = &'a Vec<String>> + Clone) -
     format_columns(lines, 0)
 }
 
-/// Aligns the cells of a table to the right, and the first column to the left.
-pub(super) fn align_columns_by_name<'a>(lines: impl Iterator<Item = &'a Vec<String>> + Clone) -> String {
-    format_columns(lines, 1)
-}
-
 /// Aligns a table. The first `names` columns are aligned to the left.
 fn format_columns<'a>(lines: impl Iterator<Item = &'a Vec<String>> + Clone, names: usize) -> String {
     let mut widths: Vec<usize> = Vec::new();
@@ -104,6 +103,3 @@ fn format_columns<'a>(lines: impl Iterator<Item = &'a Vec<String>> + Clone, name
     }
     page
 }
-
-#[cfg(test)]
-mod tests;

@@ -14,7 +14,7 @@ pub(super) struct Asset {
 /// The style sheet.
 pub(super) const STYLE: Asset = Asset {
     text: include_str!("assets/page.css"),
-    checksum: "BfzuDsXehyEtjI5neqG6jGbr5fjG6ECTyHpc4gfntLU=",
+    checksum: "HL5Uo21EJ3YTH7hChQ1WLkqo/DM/6eCRXya5H3sQ5Kw=",
     licence: "",
 };
 
@@ -43,7 +43,7 @@ pub(super) const SCRIPTS: [Asset; 3] = [
             include_str!("assets/points.js"),
             include_str!("assets/page.js"),
         ),
-        checksum: "LI9tkrYJlv+XjMBUGrTbkEUBneis9cT0flp0lOcoW2o=",
+        checksum: "bOyHmF0EN7PeTzwZuqU7CQO8bK8cHSCdbEXjryo0l+Y=",
         licence: "",
     },
 ];

@@ -5,7 +5,7 @@ use serde::Serialize;
 /// A chart.
 #[derive(Clone, Debug, Serialize)]
 pub struct Chart {
-    /// The title.
+    /// The finding.
     pub title: String,
     /// Describes the chart in a sentence, for readers who cannot see it.
     pub summary: String,
@@ -91,6 +91,15 @@ pub struct NumberAxis {
     pub logarithmic: bool,
 }
 
+impl NumberAxis {
+    /// The same axis, logarithmic if the largest of the values is at least 30 times the smallest.
+    pub fn fitted_to(self, values: impl Iterator<Item = f64>) -> NumberAxis {
+        let (min, max) =
+            values.fold((f64::INFINITY, 0.0), |(min, max), value| (value.min(min), value.max(max)));
+        NumberAxis { logarithmic: min > 0.0 && max >= 30.0 * min, ..self }
+    }
+}
+
 /// The unit of the numbers on an axis.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
@@ -105,7 +114,7 @@ pub enum AxisUnit {
 }
 
 /// A curve.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Default, Serialize)]
 pub struct Curve {
     /// The name in the legend.
     pub name: String,
@@ -115,6 +124,8 @@ pub struct Curve {
     pub points: Vec<[f64; 2]>,
     /// The 95 % confidence band: horizontal position, low, high.
     pub band: Vec<[f64; 3]>,
+    /// Points where nothing was observed, at their upper limit. They are arrows, and not part of the line.
+    pub upper_limits: Vec<[f64; 2]>,
 }
 
 /// A vertical line that marks a value.
@@ -148,7 +159,7 @@ pub struct Lane {
     pub opinions: Vec<OpinionPeriod>,
 }
 
-/// A period in which a node had a fault.
+/// A period in which a node had a fault or was the leader.
 #[derive(Clone, Debug, Serialize)]
 pub struct ConditionPeriod {
     /// The start.
@@ -161,7 +172,7 @@ pub struct ConditionPeriod {
     pub note: String,
 }
 
-/// The condition of a node with a fault.
+/// A fault or a role of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NodeCondition {
@@ -173,6 +184,8 @@ pub enum NodeCondition {
     Partitioned,
     /// The node is slow, its links lose more messages, or its clock is wrong.
     Degraded,
+    /// The node acts as the leader.
+    Leader,
 }
 
 impl NodeCondition {
@@ -183,6 +196,7 @@ impl NodeCondition {
             NodeCondition::Paused => "paused",
             NodeCondition::Partitioned => "partitioned",
             NodeCondition::Degraded => "degraded",
+            NodeCondition::Leader => "leader",
         }
     }
 }
@@ -215,8 +229,6 @@ pub struct ErrorBar {
     pub low: Option<f64>,
     /// The upper end of the 95 % interval.
     pub high: Option<f64>,
-    /// The theoretical value.
-    pub theory: Option<f64>,
 }
 
 /// An axis of categories.

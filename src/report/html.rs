@@ -6,6 +6,7 @@
 
 use super::assets::{self, Asset};
 use super::chart::Chart;
+use super::text::words;
 use super::{Block, Report, ReportTable, json};
 
 /// Formats a report as HTML.
@@ -65,9 +66,14 @@ fn write_header(out: &mut String, report: &Report) {
         write_paragraph(out, "name", &report.title);
         write_element(out, "h1", "", &report.question);
     }
-    write_paragraph(out, "answer", &report.answer);
-    write_paragraph(out, "setup", &report.setup);
+    write_paragraph(out, "answer", &with_attached_units(&report.answer));
+    write_paragraph(out, "setup", &with_attached_units(&report.setup));
     out.push_str("<noscript><p class=\"note\">The charts need JavaScript.</p></noscript>\n</header>\n");
+}
+
+/// Prevents line breaks between a number and its unit.
+fn with_attached_units(text: &str) -> String {
+    words(text).iter().map(|word| word.replace(' ', "\u{a0}")).collect::<Vec<_>>().join(" ")
 }
 
 /// Writes a block. Each block of a page has another `number`.

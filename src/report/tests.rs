@@ -37,7 +37,7 @@ fn checksum(text: &str) -> String {
 
 fn curves(name: &str, points: Vec<[f64; 2]>) -> Drawing {
     let axis = NumberAxis { label: name.to_owned(), unit: AxisUnit::Seconds, logarithmic: false };
-    let curve = Curve { name: name.to_owned(), stepped: true, points, band: Vec::new() };
+    let curve = Curve { name: name.to_owned(), stepped: true, points, ..Curve::default() };
     let vertical_lines = vec![VerticalLine { at: 1.0, label: name.to_owned() }];
     Drawing::Curves { x: axis.clone(), y: axis, curves: vec![curve], vertical_lines }
 }

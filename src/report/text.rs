@@ -8,7 +8,7 @@ pub const WIDTH: usize = 80;
 
 /// Formats the answer and the overview of a report, and with `all` also its details.
 pub fn to_text(report: &Report, all: bool) -> String {
-    let mut parts = vec![wrapped(&report.answer) + &wrapped(&report.setup)];
+    let mut parts = vec![sentence_lines(&report.answer) + &sentence_lines(&report.setup)];
     parts.extend(report.overview.iter().map(block_text));
     for section in report.details.iter().filter(|_| all) {
         let blocks: Vec<String> = section.blocks.iter().map(block_text).collect();
@@ -25,7 +25,8 @@ pub fn to_text(report: &Report, all: bool) -> String {
 
 fn block_text(block: &Block) -> String {
     match block {
-        Block::Paragraph(text) | Block::Note(text) => wrapped(text),
+        Block::Paragraph(text) => wrapped(text),
+        Block::Note(text) => sentence_lines(text),
         Block::Code(code) => code.lines().map(|line| format!("    {line}\n")).collect(),
         Block::Facts(facts) => facts_text(facts),
         Block::Table(table) => table.to_text(),
@@ -80,6 +81,20 @@ impl ReportTable {
     }
 }
 
+/// Wraps a text between sentences where possible.
+fn sentence_lines(text: &str) -> String {
+    let mut lines: Vec<String> = Vec::new();
+    for sentence in text.split_inclusive(". ") {
+        match lines.last_mut() {
+            Some(line) if line.chars().count() + sentence.trim_end().chars().count() <= WIDTH => {
+                line.push_str(sentence)
+            }
+            _ => lines.push(sentence.to_owned()),
+        }
+    }
+    lines.iter().map(|line| wrapped(line)).collect()
+}
+
 fn wrapped(text: &str) -> String {
     wrap_text(text, WIDTH).into_iter().map(|line| line + "\n").collect()
 }
@@ -113,7 +128,7 @@ pub fn wrap_text(text: &str, width: usize) -> Vec<String> {
 }
 
 /// The words of a text. A number and its unit are one word.
-fn words(text: &str) -> Vec<String> {
+pub(super) fn words(text: &str) -> Vec<String> {
     let mut words: Vec<String> = Vec::new();
     for word in text.split_whitespace() {
         let is_unit =

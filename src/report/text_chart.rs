@@ -95,14 +95,14 @@ fn lanes(label: &str, lanes: &[Lane], range: [f64; 2]) -> String {
     }
     legend.sort();
     legend.dedup();
-    let mut text = above_axis(lines, label, range);
-    push_wrapped(&mut text, "  ", &legend.join(", "));
-    text
+    let legend: String = legend.chunks(4).map(|line| format!("  {}\n", line.join("   "))).collect();
+    above_axis(lines, label, range) + &legend
 }
 
 /// The symbol for the most important state of a node in a period, and its meaning.
 fn lane_symbol(lane: &Lane, [from, until]: [f64; 2]) -> (char, &'static str) {
-    let state = lane.states.iter().find(|state| state.from < until && state.until > from);
+    let states = lane.states.iter().filter(|state| state.from < until && state.until > from);
+    let state = states.clone().max_by_key(|state| state.condition == NodeCondition::Leader);
     let is_dead =
         lane.opinions.iter().any(|opinion| opinion.dead && opinion.from < until && opinion.until > from);
     match state.map(|state| state.condition) {
@@ -111,6 +111,12 @@ fn lane_symbol(lane: &Lane, [from, until]: [f64; 2]) -> (char, &'static str) {
         Some(NodeCondition::Paused) => ('p', "paused"),
         Some(NodeCondition::Partitioned) => ('/', "partitioned"),
         Some(NodeCondition::Degraded) => ('~', "degraded"),
+        Some(NodeCondition::Leader)
+            if states.clone().any(|state| state.condition == NodeCondition::Partitioned) =>
+        {
+            ('!', "partitioned leader")
+        }
+        Some(NodeCondition::Leader) => ('L', "leader"),
         None => ('·', "up"),
     }
 }

@@ -35,10 +35,11 @@ use command_folder::{CommandFolder, OutputCache};
 use crate::program::{hbsim, project};
 
 /// The start of each command that is not run, and the reason.
-const NOT_RUN: [(&str, &str); 17] = [
+const NOT_RUN: [(&str, &str); 18] = [
     (".ci/run", "runs this test"),
     ("cargo build --release", "a step of .ci/run"),
     ("notebooks/run", "a step of .ci/nightly, which needs Python packages"),
+    ("cargo install", "changes the machine"),
     ("git clone", "needs a network"),
     ("cd notebooks", "only changes the folder"),
     ("python3 -m venv", "a step of .ci/nightly"),

@@ -53,15 +53,15 @@ fn report_of_a_run() {
         &page,
         &[
             "small",
+            "How often is a living node declared dead?",
+            "A living node is declared dead ",
+            "<figure",
+            "detection time",
             "Is it small?",
-            "The cluster detects a crash after ",
-            "Notes of the author",
             "Notice: It is.",
-            "Measures",
-            "Detection time",
-            "Wrong opinions",
+            "The cluster sends ",
             "One run",
-            "Message load",
+            "Measures",
             "Theory and simulation",
             "All values",
             "digest",
@@ -76,10 +76,7 @@ fn report_of_a_run() {
 fn report_of_a_run_without_events() {
     let (folder, file) = folder_with_scenario("reports-no-events");
     let page = report_of(&folder, &["run", utf8(&file), "--set", "faults=[]", "--set", "network.loss=0"]);
-    assert_in_order(
-        &page,
-        &["No crash was counted", "The cluster declared no living node dead. At 95 % confidence"],
-    );
+    assert_in_order(&page, &["No false positives.", "no crash to detect", "node-days: less than "]);
 }
 
 #[test]
@@ -104,16 +101,7 @@ fn report_of_a_sweep() {
         "network.loss=0,0.1",
     ];
     let page = report_of(&folder, &sweep);
-    assert_in_order(
-        &page,
-        &[
-            "of 12 settings",
-            "interval × ",
-            "Results by interval",
-            "Trade-off between detection time",
-            "All settings",
-        ],
-    );
+    assert_in_order(&page, &["of 12 settings", "<figure", "More charts", "All settings"]);
     // A finished sweep can be reported again without simulating.
     let (out, again) = (folder.join("out"), folder.join("resumed.html"));
     let resume = ["--quiet", "--out", utf8(&out), "--resume", "--report", utf8(&again)];
@@ -143,13 +131,7 @@ fn report_of_a_comparison_or_of_several_results_folders() {
     let page = report_of(&folder, &["compare", utf8(&file), utf8(&other)]);
     assert_in_order(
         &page,
-        &[
-            "small and other",
-            "Side by side",
-            "Detection time against cost",
-            "Comparison with small",
-            "All measures",
-        ],
+        &["A crash is detected on average after ", "<figure", "other against small", "All scenarios"],
     );
     assert!(page.contains("later") && page.contains("All scenarios have the same 4 crashes"));
     let folders = [("one", &file), ("two", &other)].map(|(name, file)| {

@@ -3,7 +3,7 @@
 use std::io;
 
 use super::ComparedScenario;
-use super::rows::write_differences_csv;
+use super::rows::differences_table;
 use crate::files::ResultsFolder;
 use crate::output::summary::{Summary, write_summaries_csv};
 
@@ -11,5 +11,5 @@ use crate::output::summary::{Summary, write_summaries_csv};
 pub fn write_comparison(folder: &ResultsFolder, compared: &[ComparedScenario]) -> io::Result<()> {
     let summaries: Vec<&Summary> = compared.iter().map(|one| &one.summary).collect();
     write_summaries_csv(&summaries, folder.file("summary.csv")?)?;
-    write_differences_csv(compared, folder.file("differences.csv")?)
+    differences_table(compared).write_csv(folder.file("differences.csv")?)
 }

@@ -1,31 +1,29 @@
 //! Compares several scenarios with the first one.
 
 pub(super) mod files;
-pub(super) mod page;
+mod report;
 mod rows;
-mod sentences;
-mod table;
 
 pub use files::write_comparison;
-pub use rows::{write_differences_csv, write_differences_json};
-pub(super) use sentences::DifferenceSentences;
+pub use report::comparison_report;
+pub use rows::differences_table;
 
-use std::fmt::{self, Write as _};
+use std::fmt;
 
 use super::summary::Summary;
 use crate::engine::cluster::NodeId;
 use crate::engine::time::Time;
 use crate::metrics;
 use crate::metrics::{MetricDifference, RunContributions, RunRecord, ScenarioMetrics};
-use crate::numbers::format_number;
-use crate::report::push_wrapped;
+use crate::numbers::counted;
 use crate::scenario::Scenario;
-use crate::statistics::Estimate;
 
 /// A scenario that is compared, with its results.
 pub struct ComparedScenario {
     /// Its measures over all runs.
     pub summary: Summary,
+    /// The network and the faults in words.
+    conditions: String,
     /// What each run contributes to the measures.
     parts: RunContributions,
     /// The crashes of each run.
@@ -61,6 +59,7 @@ impl ComparedScenario {
         };
         ComparedScenario {
             summary: Summary::of(scenario, records),
+            conditions: super::setup::conditions_text(scenario),
             parts: RunContributions::of(records),
             crashes: records.iter().map(crashes_of).collect(),
         }
@@ -76,10 +75,7 @@ impl ComparedScenario {
                 "There is only one scenario, so there is nothing to compare.".to_owned()
             }
             None if count == 0 => "No scenario has a crash that counts.".to_owned(),
-            None => format!(
-                "All scenarios have the same {} crashes: the same nodes crash at the same times.",
-                format_number(count as f64)
-            ),
+            None => format!("All scenarios have the same {}.", counted(count as f64, "crash")),
             Some(other) => format!(
                 "The crashes of {} and {} differ, so part of the difference is random.",
                 other.summary.name, first.summary.name
@@ -116,34 +112,7 @@ impl ComparedScenario {
     fn metrics(&self) -> ScenarioMetrics<'_> {
         ScenarioMetrics { estimates: &self.summary.estimates, contributions: &self.parts }
     }
-
-    pub(super) fn estimate(&self, name: &str) -> Option<Estimate> {
-        self.summary.estimate(name)
-    }
-}
-
-/// A table with a row for each scenario, and the differences from the first one in sentences.
-pub fn comparison_text(compared: &[ComparedScenario]) -> String {
-    let mut page = table::table(compared);
-    page.push('\n');
-    push_wrapped(&mut page, "", &ComparedScenario::crashes_text(compared));
-    if compared.iter().any(|one| one.summary.replications < 10) {
-        page.push_str("Use --replications 10 or more for reliable intervals.\n");
-    }
-    page.push_str(&sentences::sentences(compared));
-    let names = compared.iter().map(|one| one.summary.name.chars().count());
-    let first = names.max().unwrap_or(0).max("scenario".len());
-    for one in compared {
-        let _ = writeln!(page, "{:<first$}  digest {}", one.summary.name, one.summary.digest);
-    }
-    page
 }
 
 #[cfg(test)]
 mod tests;
-
-/// Explains the columns about detection and about false positives.
-pub(in crate::output) const COLUMN_EXPLANATIONS: [&str; 2] = [
-    "Detection: time from a crash until the cluster declares the node dead; first, by all: until one or all observers do.",
-    "FP: false positives per node and day; <: none was seen, the number is the upper limit at 95 % confidence.",
-];

@@ -1,11 +1,9 @@
 //! The table `differences.csv`: a row for each measure of each scenario but the first, which is the reference.
 
-use std::io;
-
 use super::ComparedScenario;
 use crate::metrics::{IntervalMethod, MetricDifference, NoIntervalReason};
 use crate::numbers::precise_number;
-use crate::output::write_rows_json;
+use crate::report::DataTable;
 use crate::statistics::ComparisonEstimate;
 
 /// The names of the columns.
@@ -27,19 +25,9 @@ const COLUMNS: [&str; 15] = [
     "replications",
 ];
 
-/// Writes the differences as CSV.
-pub fn write_differences_csv(compared: &[ComparedScenario], to: impl io::Write) -> io::Result<()> {
-    let mut table = csv::Writer::from_writer(to);
-    table.write_record(COLUMNS)?;
-    for cells in rows(compared) {
-        table.write_record(cells)?;
-    }
-    table.flush()
-}
-
-/// Writes the differences as a JSON array of objects.
-pub fn write_differences_json(compared: &[ComparedScenario], to: impl io::Write) -> io::Result<()> {
-    write_rows_json(&COLUMNS.map(str::to_owned), rows(compared), to)
+/// The differences of all scenarios from the first.
+pub fn differences_table(compared: &[ComparedScenario]) -> DataTable {
+    DataTable { columns: COLUMNS.map(str::to_owned).to_vec(), rows: rows(compared) }
 }
 
 fn rows(compared: &[ComparedScenario]) -> Vec<Vec<String>> {

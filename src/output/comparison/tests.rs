@@ -9,6 +9,8 @@ use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::run_outcome::{CrashRecord, Outcome};
 use crate::engine::time::Span;
 use crate::metrics::{NoIntervalReason, PossibleEvents};
+use crate::output::tests::words;
+use crate::report::to_text;
 
 /// The results of a run.
 #[derive(Clone)]
@@ -78,161 +80,52 @@ fn compared(name: &str, seed: u32, runs: &[Run]) -> ComparedScenario {
     ComparedScenario::of(&scenario, &records)
 }
 
-/// The sentences that describe how B differs from A.
-fn sentences(reference: &[Run], other: &[Run]) -> Vec<String> {
-    sentences_of([compared("A", 1, reference), compared("B", 1, other)])
-}
-
-fn sentences_of(both: [ComparedScenario; 2]) -> Vec<String> {
-    let page = comparison_text(&both);
-    assert!(page.lines().all(|line| line.chars().count() <= 80), "{page}");
-    let (_, sentences) = page.split_once("\nCompared with A").expect("B is compared with A");
-    let (_, sentences) = sentences.split_once("\nB").expect("B has sentences");
-    let (sentences, _) = sentences.split_once("\n\n").expect("the digests follow");
-    // Joins wrapped lines.
-    let lines = sentences.replace("\n    ", " ");
-    lines.lines().skip(1).map(|line| line.trim_start().to_owned()).collect()
-}
-
 /// Ten runs that differ only in the argument of `of`, which is -1, 0 or 1.
 fn ten_runs(of: impl Fn(i64) -> Run) -> Vec<Run> {
     [-1, 0, 1, 1, 0, -1, 0, 0, 1, -1].into_iter().map(of).collect()
 }
 
+/// The text of the comparison of two scenarios, with single spaces.
+fn text_of(both: &[ComparedScenario; 2]) -> String {
+    words(&to_text(&comparison_report(both, String::new()), false))
+}
+
 #[test]
-fn comparison_with_significant_differences() {
-    let reference = ten_runs(|jitter| Run {
+fn differences_are_given_with_their_uncertainty() {
+    let slow = ten_runs(|jitter| Run {
         false_positives: (10 + jitter) as u64,
         false_downtime_ms: 100,
         ..run(&[(12_000 + 1000 * jitter) as u64, 11_000])
     });
-    let other = ten_runs(|jitter| Run {
+    let fast = ten_runs(|jitter| Run {
         false_positives: (40 + 2 * jitter) as u64,
         false_downtime_ms: 300,
         sent: 3000,
         ..run(&[(10_100 + 1100 * jitter) as u64, 9100])
     });
-    assert_eq!(
-        sentences(&reference, &other),
-        [
-            "detects crashes 1.9 s earlier (1.871 … 1.929 s; pairing narrows this 15 times)",
-            "has 4 times as many false positives (3.88 … 4.12; pairing narrows this 2.2 times)",
-            "has 3 times as much false downtime in every run",
-            "sends 3 times as many messages in every run",
-        ]
-    );
-    assert_eq!(
-        sentences(&other, &reference),
-        [
-            "detects crashes 1.9 s later (1.871 … 1.929 s; pairing narrows this 15 times)",
-            "has 0.25 times as many false positives (0.2428 … 0.2574; pairing narrows this 2.2 times)",
-            "has 0.3333 times as much false downtime in every run",
-            "sends 0.3333 times as many messages in every run",
-        ]
-    );
-    let unpaired = sentences_of([compared("A", 1, &reference), compared("B", 2, &other)]);
-    assert_eq!(
-        unpaired[0], "detects crashes 1.9 s earlier (1.5 … 2.3 s)",
-        "the interval is wider, and there is nothing to say about pairing"
-    );
-}
-
-#[test]
-fn comparison_without_significant_difference() {
-    let reference = ten_runs(|jitter| Run {
-        false_positives: (10 + jitter) as u64,
-        ..run(&[(3000 + 100 * jitter) as u64])
-    });
-    let other = ten_runs(|jitter| Run {
+    let mirrored = ten_runs(|jitter| Run {
         false_positives: (10 - jitter) as u64,
-        sent: (1000 - 10 * jitter) as u64,
-        ..run(&[(3000 - 100 * jitter) as u64])
+        ..run(&[(12_000 - 1000 * jitter) as u64, 11_000])
     });
-    let sentences = sentences(&reference, &other);
-    for (sentence, begins, ends) in [
-        (
-            &sentences[0],
-            "shows no difference in detection time in 10 runs (",
-            " ms later; pairing widens this 1.4 times)",
-        ),
-        (
-            &sentences[1],
-            "shows no difference in false positives in 10 runs (0.",
-            " times as many false positives; pairing widens this 1.4 times)",
-        ),
-        (&sentences[2], "shows no difference in messages in 10 runs (0.99", " times as many messages)"),
+    let (none, mut one) = (vec![PLAIN; 10], vec![PLAIN; 10]);
+    one[1].false_positives = 1;
+    for (reference, other, expected) in [
+        (&slow, &fast, "detection time 1.9 s earlier (1.87 … 1.93 s)"),
+        (&fast, &slow, "detection time 1.9 s later (1.87 … 1.93 s)"),
+        (&slow, &fast, "false positives 4 times as many (3.88 … 4.12)"),
+        (&slow, &fast, "false downtime 3 times as much messages 3 times as many"),
+        (&slow, &mirrored, "detection time no measurable difference ("),
+        (&slow, &mirrored, "false positives no measurable difference (0."),
+        (&slow, &slow, "detection time the same false positives the same"),
+        (&none, &none, "false positives none in either"),
+        (&none, &one, "false positives some instead of none, which can be chance"),
+        (&slow, &none, "false positives none instead of some false downtime"),
+        (&slow, &vec![run(&[0, 0]); 10], "not comparable, because some crashes are never detected"),
+        (&vec![run(&[5000])], &vec![run(&[3500])], "detection time 1.5 s earlier (no interval)"),
     ] {
-        assert!(sentence.starts_with(begins) && sentence.ends_with(ends), "{sentence}");
+        let text = text_of(&[compared("A", 1, reference), compared("B", 1, other)]);
+        assert!(text.contains(expected), "{expected}: {text}");
     }
-    let same = self::sentences(&reference, &reference);
-    assert_eq!(
-        same,
-        ["detects crashes equally fast", "has as many false positives", "sends as many messages"]
-    );
-}
-
-#[test]
-fn comparison_with_zero_false_positives() {
-    let none = vec![PLAIN; 3];
-    let mut some = none.clone();
-    some[1] = Run { false_positives: 12, false_downtime_ms: 2500, ..PLAIN };
-    assert_eq!(
-        sentences(&none, &some),
-        [
-            "has 12 false positives where A has none (at least 3.5 times as many)",
-            "has 2.5 s of false downtime, A has none",
-            "sends as many messages",
-        ]
-    );
-    assert_eq!(
-        sentences(&some, &none),
-        [
-            "has none where A has 12 false positives (at most 0.28 times as many)",
-            "has no false downtime, A has 2.5 s",
-            "sends as many messages",
-        ]
-    );
-    assert_eq!(sentences(&none, &none), ["has no false positives either", "sends as many messages"]);
-    some[1].false_positives = 1;
-    assert_eq!(
-        sentences(&none, &some)[0],
-        "has one false positive where A has none (at least 0.053 times as many)"
-    );
-}
-
-#[test]
-fn undetected_crashes_are_reported_first() {
-    let reference = ten_runs(|jitter| run(&[(5000 + 10 * jitter) as u64, 9000]));
-    let other = ten_runs(|jitter| run(&[(5000 + 10 * jitter) as u64, 0]));
-    assert_eq!(
-        sentences(&reference, &other),
-        [
-            "detects 10 of 20 crashes, while A detects 20 of 20 crashes",
-            "detects crashes 2 s earlier (1.997 … 2.003 s; pairing narrows this 2.2 times)",
-            "has no false positives either",
-            "has as much undetected downtime",
-            "sends as many messages",
-        ]
-    );
-}
-
-#[test]
-fn single_runs_are_compared_without_intervals() {
-    let both = [compared("A", 1, &[run(&[5000])]), compared("B", 1, &[run(&[3500])])];
-    let page = comparison_text(&both);
-    let heading = "\nCompared with A (one run shows no spread, so only counts have 95 % intervals):\n";
-    assert!(page.contains(heading), "{page}");
-    assert_eq!(
-        sentences_of(both),
-        ["detects crashes 1.5 s earlier", "has no false positives either", "sends as many messages"]
-    );
-}
-
-#[test]
-fn scenarios_without_crashes_can_be_compared() {
-    let (none, one) = (vec![PLAIN; 10], vec![run(&[4000]); 10]);
-    assert_eq!(sentences(&none, &none), ["has no false positives either", "sends as many messages"]);
-    assert_eq!(sentences(&none, &one)[0], "detects 10 of 10 crashes, while A has no crash to detect");
 }
 
 #[test]
@@ -245,20 +138,9 @@ fn unpaired_comparison_gives_the_reason() {
         (compared("B", 1, &runs[..9]), "the numbers of runs differ"),
         (compared("B", 1, &others), "the crashes differ"),
     ] {
-        let page = comparison_text(&[compared("A", 1, &runs), other]);
-        assert!(page.contains(&format!("\nB (runs cannot be paired with those of A: {why})\n")), "{page}");
+        let page = text_of(&[compared("A", 1, &runs), other]);
+        assert!(page.contains(&format!("not paired, {why})")), "{page}");
     }
-}
-
-#[test]
-fn long_scenario_names_fit_80_columns() {
-    let long = "a-scenario-with-a-name-that-is-longer-than-any-line-that-was-ever-printed-or-read-by-anybody";
-    let runs = ten_runs(|jitter| run(&[(5000 + 10 * jitter) as u64]));
-    let mut rare_errors = runs.clone();
-    rare_errors[0].false_positives = 3;
-    let page = sentences::sentences(&[compared(long, 1, &runs), compared(&long[1..], 2, &rare_errors)]);
-    assert!(page.lines().all(|line| line.chars().count() <= 80), "{page}");
-    assert_eq!(sentences::sentences(&[compared(long, 1, &runs)]), "\n");
 }
 
 #[test]
@@ -267,7 +149,7 @@ fn difference_rows_are_complete() {
     let other = ten_runs(|jitter| run(&[(7000 + 110 * jitter) as u64]));
     let both = [compared("A", 1, &reference), compared("B", 1, &other)];
     let mut csv = Vec::new();
-    write_differences_csv(&both, &mut csv).expect("memory takes anything");
+    differences_table(&both).write_csv(&mut csv).expect("memory takes anything");
     let csv = String::from_utf8(csv).expect("it is text");
     let row = |measure: &str| {
         let begins = format!("B,A,{measure},");
@@ -281,7 +163,7 @@ fn difference_rows_are_complete() {
     assert!(open.ends_with(&format!(",7.11,5.1,2.01,,,1.39411765,,,,,{reason},10")), "{open}");
     assert_eq!(row("elections"), None, "neither scenario can have elections");
     let mut json = Vec::new();
-    write_differences_json(&both, &mut json).expect("memory takes anything");
+    differences_table(&both).write_json(&mut json).expect("memory takes anything");
     let json = String::from_utf8(json).expect("it is text");
     assert_eq!(json.matches("\"measure\": \"").count(), csv.lines().count() - 1);
     assert!(json.contains("\"method\": \"paired\",\n    \"note\": null"), "{json}");

@@ -25,12 +25,12 @@ pub struct ChartData {
     durations: BTreeMap<i64, (u64, Span)>,
     /// The number of wrong opinions whose end is unknown.
     pub(in crate::output) without_end: u64,
-    /// The messages by run, kind and bin; empty if they were not counted per second.
-    pub(in crate::output) messages: Vec<Vec<Vec<u64>>>,
+    /// The messages of all runs by bin and kind; zero if they were not counted per second.
+    pub(in crate::output) messages: Vec<Vec<u64>>,
 }
 
 /// The maximum number of bins.
-const MAX_BINS: u64 = 90;
+const MAX_BINS: u64 = 60;
 /// The number of bins for durations per factor e.
 const BINS_PER_FACTOR_E: f64 = 250.0;
 
@@ -54,7 +54,7 @@ impl ChartData {
             wrong_opinions: vec![[0; Cause::ALL.len()]; bins],
             durations: BTreeMap::new(),
             without_end: 0,
-            messages: Vec::new(),
+            messages: vec![vec![0; scenario.topology.message_kinds().len()]; bins],
         }
     }
 
@@ -76,12 +76,10 @@ impl ChartData {
     /// Adds the messages of a run, which were counted for each second.
     fn add_messages(&mut self, by_second: &[Vec<u64>]) {
         let bins = self.wrong_opinions.len();
-        let mut run = vec![vec![0; bins]; by_second[0].len()];
         for (second, counts) in (0..).zip(by_second) {
             let bin = (second * Span::SECOND.nanos() / self.bin_width.nanos()) as usize;
-            run.iter_mut().zip(counts).for_each(|(kind, count)| kind[bin.min(bins - 1)] += count);
+            self.messages[bin.min(bins - 1)].iter_mut().zip(counts).for_each(|(sum, count)| *sum += count);
         }
-        self.messages.push(run);
     }
 
     /// The bins that count, with their numbers, and with their start and end in seconds.
@@ -110,9 +108,9 @@ impl RunSink for ChartData {
         for WrongOpinion { start, end, ending, cause, .. } in &record.outcome.wrong_opinions {
             self.add_wrong_opinion((*start, *end), *ending, *cause);
         }
-        if !record.traffic.by_second.is_empty() {
-            self.add_messages(&record.traffic.by_second);
-        }
+
+        self.add_messages(&record.traffic.by_second);
+
         Ok(())
     }
 }
@@ -135,10 +133,10 @@ mod tests {
     fn bin_widths_are_round() {
         for (duration, width) in [
             (Span::from_secs(1), Span::from_nanos(20_000_000)),
-            (Span::from_secs(90), Span::SECOND),
+            (Span::from_secs(60), Span::SECOND),
             (Span::from_secs(1800), Span::from_secs(30)),
-            (Span::from_secs(72_000), Span::from_secs(900)),
-            (DAY.times(3650), DAY.times(41)),
+            (Span::from_secs(72_000), Span::from_secs(1800)),
+            (DAY.times(3650), DAY.times(61)),
         ] {
             assert_eq!(round_bin_width(duration, MAX_BINS), width, "{duration}");
         }

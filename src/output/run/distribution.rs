@@ -1,6 +1,7 @@
-//! Converts samples to the points of a cumulative distribution curve.
+//! Converts samples to a histogram or a cumulative distribution.
 
 use crate::output::charts::round_for_chart;
+use crate::report::chart::StackedBar;
 use crate::statistics::{Interval, PooledSamples};
 
 /// The number of steps that can be distinguished in each direction of a chart.
@@ -10,15 +11,11 @@ const QUANTILE_COUNT: u32 = 60;
 
 /// The cumulative distribution of `sorted` values as a step curve. Steps that are too small to be seen are merged, so the
 /// curve has at most about 2 × [`RESOLUTION`] points.
-pub(in crate::output) fn cumulative_steps(sorted: &[f64]) -> Vec<[f64; 2]> {
-    let weighted: Vec<(f64, u64)> = sorted.iter().map(|value| (*value, 1)).collect();
-    weighted_cumulative_steps(&weighted)
-}
-
-/// The cumulative distribution of `sorted` values, each with the number of times that it occurs.
-pub(in crate::output) fn weighted_cumulative_steps(sorted: &[(f64, u64)]) -> Vec<[f64; 2]> {
-    let (Some((first, _)), Some((last, _))) = (sorted.first(), sorted.last()) else { return Vec::new() };
+/// Each value comes with the number of times that it occurs. If some values are infinite, the curve ends below 1.
+pub(in crate::output) fn cumulative_steps(sorted: &[(f64, u64)]) -> Vec<[f64; 2]> {
     let total: u64 = sorted.iter().map(|(_, count)| count).sum();
+    let sorted = &sorted[..sorted.partition_point(|(value, _)| value.is_finite())];
+    let (Some((first, _)), Some((last, _))) = (sorted.first(), sorted.last()) else { return Vec::new() };
     let width = (last - first) / RESOLUTION;
     let mut points = vec![[round_for_chart(*first), 0.0]];
     let mut count = 0;
@@ -37,6 +34,21 @@ pub(in crate::output) fn weighted_cumulative_steps(sorted: &[(f64, u64)]) -> Vec
         }
     }
     points
+}
+
+/// The histogram of `sorted` values, which must not all be equal. More values get more bars.
+pub(in crate::output) fn histogram(sorted: &[f64]) -> Vec<StackedBar> {
+    let (Some(min), Some(max)) = (sorted.first(), sorted.last()) else { return Vec::new() };
+    let count = (sorted.len().isqrt() / 2).clamp(7, 28);
+    let width = (max - min) / count as f64;
+    let edge = |number: usize| round_for_chart(min + width * number as f64);
+    let mut bars: Vec<StackedBar> = (0..count)
+        .map(|bar| StackedBar { from: edge(bar), until: edge(bar + 1), heights: vec![0.0] })
+        .collect();
+    for value in sorted {
+        bars[(((value - min) / width) as usize).min(count - 1)].heights[0] += 1.0;
+    }
+    bars
 }
 
 /// The 95 % confidence band of the distribution: position, low, high. It comes from the intervals of the quantiles, which
@@ -66,10 +78,21 @@ pub(in crate::output) fn confidence_band(pooled: &PooledSamples) -> Vec<[f64; 3]
 mod tests {
     use super::*;
 
+    fn cumulative_steps(sorted: &[f64]) -> Vec<[f64; 2]> {
+        super::cumulative_steps(&sorted.iter().map(|value| (*value, 1)).collect::<Vec<_>>())
+    }
+
+    #[test]
+    fn a_histogram_counts_each_value_once() {
+        let heights: Vec<f64> = histogram(&[1.0, 1.5, 3.5, 8.0]).iter().map(|bar| bar.heights[0]).collect();
+        assert_eq!(heights, [2.0, 0.0, 1.0, 0.0, 0.0, 0.0, 1.0]);
+    }
+
     #[test]
     fn small_distributions_have_one_step_per_value() {
         assert_eq!(cumulative_steps(&[]), Vec::<[f64; 2]>::new());
         assert_eq!(cumulative_steps(&[2.0]), [[2.0, 0.0], [2.0, 1.0]]);
+        assert_eq!(cumulative_steps(&[2.0, f64::INFINITY]), [[2.0, 0.0], [2.0, 0.5]]);
         assert_eq!(
             cumulative_steps(&[1.0, 2.0, 2.0, 4.0]),
             [[1.0, 0.0], [1.0, 0.25], [2.0, 0.75], [4.0, 1.0]],

@@ -3,13 +3,11 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use crate::engine::cluster::{Cluster, NodeId};
+use crate::engine::cluster::{Cluster, NodeId, Pair};
 use crate::engine::event_log::{ActiveFault, Event, OpinionChange, Period, RecordedEvents};
 use crate::engine::network::partitions::Partitions;
 use crate::engine::time::Time;
-use crate::engine::traits::{
-    Degradation, DegradedLinks, ElectionRole, FaultEffect, PauseScope, Properties, Watches,
-};
+use crate::engine::traits::{Degradation, DegradedLinks, ElectionRole, FaultEffect, PauseScope};
 use crate::numbers::format_number;
 use crate::report::chart::NodeCondition;
 use crate::scenario::Scenario;
@@ -20,6 +18,13 @@ pub(in crate::output) struct TimeRange<X> {
     pub(in crate::output) from: Time,
     pub(in crate::output) until: Time,
     pub(in crate::output) value: X,
+}
+
+impl<X> TimeRange<X> {
+    /// The start and the end in seconds.
+    pub(super) fn seconds(&self) -> [f64; 2] {
+        [self.from, self.until].map(|time| time.since_start().seconds())
+    }
 }
 
 /// A problem of a node.
@@ -37,6 +42,8 @@ pub(in crate::output) struct NodeHistories {
     pub(in crate::output) problems: Vec<TimeRange<NodeProblem>>,
     /// The opinions that a node is suspected or dead.
     pub(in crate::output) opinions: Vec<TimeRange<OpinionChange>>,
+    /// The periods in which an observer had declared a subject dead for the cluster.
+    pub(super) declarations: Vec<TimeRange<Pair>>,
     /// The periods in which a node was the leader.
     pub(in crate::output) leadership: Vec<TimeRange<NodeId>>,
 }
@@ -49,19 +56,20 @@ impl NodeHistories {
         nodes: &BTreeSet<NodeId>,
         window: (Time, Time),
     ) -> NodeHistories {
-        let (cluster, properties) = (scenario.cluster(), scenario.topology_properties());
+        let cluster = scenario.cluster();
         let mut histories = NodeHistories::default();
         for Period { event, from, until } in event_log.periods(window.1) {
             let from = from.max(window.0);
             match event {
                 Event::FaultStarted(fault) => {
                     let (condition, note) = describe(&fault.effect);
-                    for node in affected_nodes(&fault, nodes, cluster, &properties) {
+                    for node in affected_nodes(&fault, nodes, cluster) {
                         let value = NodeProblem { node, condition, note: note.clone() };
                         histories.problems.push(TimeRange { from, until, value });
                     }
                 }
                 Event::OpinionChanged(value) => histories.opinions.push(TimeRange { from, until, value }),
+                Event::DeclaredDead(value) => histories.declarations.push(TimeRange { from, until, value }),
                 Event::ElectionRoleChanged { node: value, role: ElectionRole::Leader } => {
                     histories.leadership.push(TimeRange { from, until, value });
                 }
@@ -114,19 +122,14 @@ pub(in crate::output) fn degradation_text(degradation: &Degradation) -> String {
 }
 
 /// Those of `nodes` that are affected by a fault.
-fn affected_nodes(
-    fault: &ActiveFault,
-    nodes: &BTreeSet<NodeId>,
-    cluster: Cluster,
-    properties: &Properties,
-) -> Vec<NodeId> {
+fn affected_nodes(fault: &ActiveFault, nodes: &BTreeSet<NodeId>, cluster: Cluster) -> Vec<NodeId> {
     let mut partitions = Partitions::default();
     if let FaultEffect::Partition(partition) = &fault.effect {
         partitions.start(fault.id, partition, cluster, fault.node);
     }
     let contains = |ranges: &[Range<u32>], node: NodeId| ranges.iter().any(|range| range.contains(&node.0));
     let is_affected = |node: &NodeId| match &fault.effect {
-        FaultEffect::Partition(_) => is_partitioned(*node, &partitions, cluster, properties),
+        FaultEffect::Partition(_) => is_partitioned(*node, &partitions, cluster),
         FaultEffect::Degradation(degradation) => match &degradation.links {
             DegradedLinks::ToAndFrom(ranges) if ranges.is_empty() => fault.node == Some(*node),
             DegradedLinks::ToAndFrom(ranges) => contains(ranges, *node),
@@ -137,18 +140,14 @@ fn affected_nodes(
     nodes.iter().copied().filter(is_affected).collect()
 }
 
-/// Whether messages between a node and any of its observers or subjects are blocked, in at least one direction.
-fn is_partitioned(node: NodeId, partitions: &Partitions, cluster: Cluster, properties: &Properties) -> bool {
-    let can_watch = |observer: NodeId, subject: NodeId| {
-        let watched = match properties.watches {
-            Watches::Nobody => 0..0,
-            Watches::Groups(_) => properties.watches.subjects_in_group(observer),
-            Watches::Some(_) | Watches::AllMembers => 0..cluster.members,
-        };
-        watched.contains(&subject.0) || properties.counted_subjects(cluster, observer).contains(&subject.0)
+/// Whether a node is on the smaller side of a partition: it is separated from at least as many nodes as the other side is.
+fn is_partitioned(node: NodeId, partitions: &Partitions, cluster: Cluster) -> bool {
+    let separated_from = |node: NodeId| {
+        (0..cluster.nodes()).map(NodeId).filter(move |other| {
+            *other != node && (partitions.blocks(node, *other) || partitions.blocks(*other, node))
+        })
     };
-    (0..cluster.nodes()).map(NodeId).any(|other| {
-        let is_blocked = partitions.blocks(node, other) || partitions.blocks(other, node);
-        is_blocked && (can_watch(node, other) || can_watch(other, node))
-    })
+    separated_from(node)
+        .next()
+        .is_some_and(|other| separated_from(node).count() >= separated_from(other).count())
 }

@@ -13,85 +13,47 @@ use crate::engine::traits::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget}
 use crate::faults::plan_all;
 use crate::scenario::Scenario;
 
-/// The nodes that a timeline shows: first those that only watch, then members.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ShownNodes {
-    pub(super) nodes: Vec<NodeId>,
-    /// The number of nodes with problems, and how many of them are shown.
-    pub(super) affected: (u64, u64),
-}
-
 /// The maximum number of nodes.
-const MAX_LANES: usize = 24;
+const MAX_LANES: usize = 10;
 /// The number of nodes that only watch, unless there are fewer nodes in all.
-const MAX_OBSERVERS: usize = 6;
-/// The minimum number of nodes, even if they had no problems.
-const MIN_LANES: usize = 8;
+const MAX_OBSERVERS: usize = 3;
 /// The maximum number of recorded events.
 const MAX_EVENTS: usize = 200_000;
 
-impl ShownNodes {
-    /// Chooses the nodes with the most interesting events in a run: those that crashed, were wrongly considered dead, had
-    /// another fault, or only watch.
-    pub fn of(scenario: &Scenario, replication: u32, outcome: &Outcome) -> ShownNodes {
-        let cluster = scenario.cluster();
-        let all = || (0..cluster.nodes()).map(NodeId);
-        let targets = fault_targets(scenario, replication);
-        let mut chosen = BTreeSet::new();
-        if cluster.nodes() as usize <= MAX_LANES {
-            chosen.extend(all());
-        } else {
-            chosen.extend(all().skip(cluster.members as usize).take(MAX_OBSERVERS));
-            let candidate_lists = [
-                distinct(outcome.crashes.iter().map(|crash| crash.node)),
-                most_often_wrongly_suspected(outcome),
-                faulty_nodes(&targets),
-            ];
-            let longest = candidate_lists.iter().map(Vec::len).max().unwrap_or(0);
-            for candidate in (0..longest)
-                .flat_map(|position| candidate_lists.iter().filter_map(move |nodes| nodes.get(position)))
-            {
-                if chosen.len() < MAX_LANES {
-                    chosen.insert(*candidate);
-                }
-            }
-            for node in all() {
-                if chosen.len() < MIN_LANES {
-                    chosen.insert(node);
-                }
-            }
-        }
-        let (members, others): (Vec<NodeId>, Vec<NodeId>) =
-            chosen.into_iter().partition(|node| cluster.is_member(*node));
-        let nodes: Vec<NodeId> = others.into_iter().chain(members).collect();
-        let affected = affected(outcome, &targets);
-        let count = affected.iter().map(|range| u64::from(range.end - range.start)).sum();
-        let is_affected = |node: &&NodeId| affected.iter().any(|range| range.contains(&node.0));
-        let shown = nodes.iter().filter(is_affected).count() as u64;
-        ShownNodes { nodes, affected: (count, shown) }
-    }
+/// Chooses nodes that only watch, and then in turn those that crashed, had another fault, or were wrongly considered dead.
+pub(super) fn choose(scenario: &Scenario, replication: u32, outcome: &Outcome) -> Vec<NodeId> {
+    let cluster = scenario.cluster();
+    let all = || (0..cluster.nodes()).map(NodeId);
+    let lists = [
+        distinct(outcome.crashes.iter().map(|crash| crash.node)),
+        faulty_nodes(&fault_targets(scenario, replication)),
+        most_often_wrongly_suspected(outcome),
+    ];
+    let in_turn = (0..MAX_LANES)
+        .flat_map(|position| lists.iter().filter_map(move |nodes| nodes.get(position).copied()));
+    let mut nodes =
+        distinct(all().skip(cluster.members as usize).take(MAX_OBSERVERS).chain(in_turn).chain(all()));
+    nodes.sort_by_key(|node| (cluster.is_member(*node), *node));
+    nodes
+}
 
-    /// Selects the events that the timeline needs: what happens to these nodes, and what others believe about them.
-    pub fn event_filter(&self) -> EventFilter {
-        let nodes: BTreeSet<NodeId> = self.nodes.iter().copied().collect();
-        let selects = move |event: &Event| match event {
-            Event::FaultStarted(_)
-            | Event::FaultEnded(_)
-            | Event::WatchingStarted(_)
-            | Event::WatchingEnded(_)
-            | Event::OpinionChanged(_)
-            | Event::ElectionRoleChanged { .. } => {
-                event.nodes().last().is_none_or(|(_, node)| nodes.contains(&node))
-            }
-            _ => false,
-        };
-        EventFilter {
-            from: Time::ZERO,
-            until: Time::NEVER,
-            max_events: MAX_EVENTS,
-            selects: Arc::new(selects),
+/// Selects what happens to these nodes, and what others believe about them.
+pub(super) fn event_filter(nodes: &[NodeId]) -> EventFilter {
+    let nodes = nodes.to_vec();
+    let selects = move |event: &Event| match event {
+        Event::FaultStarted(_)
+        | Event::FaultEnded(_)
+        | Event::WatchingStarted(_)
+        | Event::WatchingEnded(_)
+        | Event::OpinionChanged(_)
+        | Event::DeclaredDead(_)
+        | Event::DeclaredAlive(_)
+        | Event::ElectionRoleChanged { .. } => {
+            event.nodes().last().is_none_or(|(_, node)| nodes.contains(&node))
         }
-    }
+        _ => false,
+    };
+    EventFilter { from: Time::ZERO, until: Time::NEVER, max_events: MAX_EVENTS, selects: Arc::new(selects) }
 }
 
 /// The nodes without repetitions, in the order in which they first occur.
@@ -139,24 +101,6 @@ fn fault_targets(scenario: &Scenario, replication: u32) -> Vec<Vec<Range<u32>>> 
 fn faulty_nodes(targets: &[Vec<Range<u32>>]) -> Vec<NodeId> {
     let few = |ranges: &Vec<Range<u32>>| ranges.clone().into_iter().flatten().take(MAX_NODES_PER_FAULT);
     distinct(targets.iter().flat_map(few).map(NodeId))
-}
-
-/// All nodes with problems, in ranges that do not overlap.
-fn affected(outcome: &Outcome, targets: &[Vec<Range<u32>>]) -> Vec<Range<u32>> {
-    let crashed = outcome.crashes.iter().map(|crash| node_range(crash.node));
-    let wrongly_suspected =
-        outcome.wrong_opinions.iter().map(|wrong_opinion| node_range(wrong_opinion.pair.subject));
-    let mut all: Vec<Range<u32>> =
-        targets.iter().flatten().cloned().chain(crashed).chain(wrongly_suspected).collect();
-    all.sort_by_key(|range| (range.start, range.end));
-    let mut merged: Vec<Range<u32>> = Vec::new();
-    for range in all {
-        match merged.last_mut() {
-            Some(last) if range.start <= last.end => last.end = last.end.max(range.end),
-            _ => merged.push(range),
-        }
-    }
-    merged
 }
 
 /// The maximum number of nodes taken from one fault.

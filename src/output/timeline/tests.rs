@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::*;
 use crate::config::{Document, FileLoader};
-use crate::engine::event_log::{EventFilter, EventSelector};
+use crate::engine::event_log::{EventFilter, EventSelector, OpinionChange};
 use crate::engine::simulation::RunControl;
 use crate::runner::ScenarioRunner;
 
@@ -13,17 +13,12 @@ fn scenario(text: &str) -> Scenario {
     Scenario::read(&document, FileLoader::from(std::path::Path::new("."))).expect("a scenario")
 }
 
-/// The timeline of the first run of a scenario.
-fn timeline(text: &str) -> (Timeline, Vec<Lane>) {
+/// The lanes of the first run of a scenario.
+fn lanes_of(text: &str) -> Vec<Lane> {
     let scenario = scenario(text);
-    let simulation = ScenarioRunner { scenario: &scenario, by_second: false };
-    let outcome = simulation.simulate(0, None, &RunControl::default()).expect("an outcome").outcome;
-    let choice = ShownNodes::of(&scenario, 0, &outcome);
-    let outcome =
-        simulation.simulate(0, Some(choice.event_filter()), &RunControl::default()).expect("an outcome");
-    let timeline = Timeline::of(&scenario, &choice, &outcome.event_log);
-    let Drawing::Lanes { lanes, .. } = timeline.chart.drawing.clone() else { panic!("no lanes") };
-    (timeline, lanes)
+    let timeline =
+        Timeline::simulate(&scenario, &[], &RunControl::default()).ok().flatten().expect("a timeline");
+    timeline.lanes([0.0, timeline.end])
 }
 
 const CENTRAL: &str = r#"
@@ -53,7 +48,7 @@ fn states(lane: &Lane) -> Vec<(NodeCondition, f64, f64)> {
 #[test]
 fn timeline_shows_crash_and_detection() {
     let crash = "[[faults]]\nkind = \"crash\"\nnodes = \"n1\"\nat = \"20s\"\nfor = \"10s\"\n";
-    let (timeline, lanes) = timeline(&central(3, crash));
+    let lanes = lanes_of(&central(3, crash));
     let names: Vec<&str> = lanes.iter().map(|lane| lane.name.as_str()).collect();
     assert_eq!(names, ["m0", "n0", "n1", "n2"], "the monitor is on top");
     let n1 = lane(&lanes, "n1");
@@ -64,25 +59,17 @@ fn timeline_shows_crash_and_detection() {
         opinion.from > 22.0 && opinion.from < 23.1 && opinion.until > 30.0 && opinion.until < 31.1,
         "{opinion:?}"
     );
-    assert!(timeline.notes.is_empty(), "{:?}", timeline.notes);
-    assert_eq!(timeline.table.rows.len(), 2);
-    assert_eq!(timeline.table.rows[0][..4], ["n1", "crashed", "20", "30"]);
-    assert!(
-        timeline.chart.summary.contains("4 nodes over 60 s: once crashed, once considered dead"),
-        "{timeline:?}"
-    );
 }
 
 #[test]
-fn timeline_shows_partitions() {
+fn timeline_marks_the_smaller_side_of_a_partition() {
     let partition = "[[faults]]\nkind = \"partition\"\nisolate = \"n0\"\nat = \"20s\"\nfor = \"10s\"\n";
-    let (timeline, lanes) = timeline(&central(3, partition));
-    for (name, expected) in [("n0", 1), ("m0", 1), ("n1", 0), ("n2", 0)] {
+    let lanes = lanes_of(&central(3, partition));
+    for (name, expected) in [("n0", 1), ("m0", 0), ("n1", 0), ("n2", 0)] {
         let seen = states(lane(&lanes, name));
         assert_eq!(seen, vec![(NodeCondition::Partitioned, 20.0, 30.0); expected], "{name}");
     }
     assert!(lane(&lanes, "n0").opinions.iter().all(|opinion| opinion.dead && opinion.wrong));
-    assert_eq!(timeline.notes.len(), 1, "the note explains partitions: {:?}", timeline.notes);
 }
 
 #[test]
@@ -92,7 +79,7 @@ fn timeline_ends_faults_correctly() {
         [[faults]]\nkind = \"crash\"\nnodes = \"n0\"\nat = \"15s\"\nfor = \"1s\"
         [[faults]]\nkind = \"clock\"\nnodes = \"n1\"\nat = \"40s\"\ndrift = 100
         [[faults]]\nkind = \"degrade\"\nnodes = \"n2\"\nat = \"5s\"\nfor = \"5s\"\nloss = 0.5";
-    let (_, lanes) = timeline(&central(3, faults));
+    let lanes = lanes_of(&central(3, faults));
     let (paused, crashed) = (NodeCondition::Paused, NodeCondition::Crashed);
     assert_eq!(states(lane(&lanes, "n0")), [(paused, 10.0, 15.0), (crashed, 15.0, 16.0)]);
     assert_eq!(states(lane(&lanes, "n1")), [(NodeCondition::Degraded, 40.0, 60.0)]);
@@ -106,39 +93,13 @@ fn timeline_prefers_affected_nodes() {
     let faults = "
         [[faults]]\nkind = \"crash\"\nnodes = [\"n500\", \"n700\"]\nat = \"20s\"
         [[faults]]\nkind = \"pause\"\nnodes = \"n900\"\nat = \"20s\"\nfor = \"1s\"";
-    let (timeline, lanes) = timeline(&central(1000, faults));
+    let lanes = lanes_of(&central(1000, faults));
     let names: Vec<&str> = lanes.iter().map(|lane| lane.name.as_str()).collect();
-    assert_eq!(names, ["m0", "n0", "n1", "n2", "n3", "n500", "n700", "n900"]);
-    let problems = "that crashed, were wrongly considered dead or had another fault, and some others.";
-    assert_eq!(timeline.notes, [format!("8 of 1001 nodes are shown: all 3 {problems}")]);
+    assert_eq!(names, ["m0", "n0", "n1", "n2", "n3", "n4", "n5", "n500", "n700", "n900"]);
 }
 
 #[test]
-fn timeline_counts_affected_nodes() {
-    for (faults, note_start) in [
-        ("", "8 of 1001 nodes are shown: none crashed, was "),
-        (
-            "[[faults]]\nkind = \"crash\"\nnodes = \"n9\"\nat = \"20s\"\n",
-            "8 of 1001 nodes are shown: the one that ",
-        ),
-        (
-            "[[faults]]\nkind = \"crash\"\nnodes = \"n1..n50\"\nat = \"20s\"\nfor = \"5s\"
-             [[faults]]\nkind = \"clock\"\nnodes = \"n41..n60\"\nat = \"30s\"\ndrift = 100\n",
-            "24 of 1001 nodes are shown: 23 of the 60 that ",
-        ),
-    ] {
-        let (timeline, lanes) = timeline(&central(1000, faults));
-        assert!(
-            timeline.notes.iter().any(|note| note.starts_with(note_start)),
-            "{note_start}: {:?}",
-            timeline.notes
-        );
-        assert!(timeline.notes[0].starts_with(&lanes.len().to_string()));
-    }
-}
-
-#[test]
-fn timeline_limits_observers_with_a_note() {
+fn timeline_limits_observers() {
     let text = r#"
         duration = "60s"
         [cluster]
@@ -154,15 +115,10 @@ fn timeline_limits_observers_with_a_note() {
         nodes = "n3"
         at = "20s"
     "#;
-    let (timeline, lanes) = timeline(text);
+    let lanes = lanes_of(text);
     let n3 = lane(&lanes, "n3");
     let observers: BTreeSet<&str> = n3.opinions.iter().map(|opinion| opinion.observer.as_str()).collect();
     assert_eq!(observers.len(), MAX_OBSERVERS);
-    assert!(
-        timeline.notes.iter().any(|note| note.starts_with("11 opinions are not shown")),
-        "{:?}",
-        timeline.notes
-    );
 }
 
 #[test]

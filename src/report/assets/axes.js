@@ -21,15 +21,15 @@ function formatNumber(value, digits = 4) {
   });
 }
 
-/** Formats a duration in seconds: 250 ms, 12.6 s, 1 m 30 s, 2 h. */
+/** Formats a duration in seconds: 250 ms, 12.6 s, 1 min 30 s, 2 h. */
 function formatDuration(value, digits = 4) {
   const size = Math.abs(value);
   if (size === 0) return "0";
   if (size < 0.9995e-3) return `${formatNumber(value * 1e6, digits)} µs`;
   if (size < 0.9995) return `${formatNumber(value * 1e3, digits)} ms`;
-  if (size < 119.95) return size === MINUTE ? "1 m" : `${formatNumber(value, digits)} s`;
+  if (size < 119.95) return size === MINUTE ? "1 min" : `${formatNumber(value, digits)} s`;
   const [unit, name, part, parts] =
-    size < 2 * HOUR ? [MINUTE, "m", 1, "s"] : size < 2 * DAY ? [HOUR, "h", MINUTE, "m"] : [DAY, "d", HOUR, "h"];
+    size < 2 * HOUR ? [MINUTE, "min", 1, "s"] : size < 2 * DAY ? [HOUR, "h", MINUTE, "min"] : [DAY, "d", HOUR, "h"];
   let small = Math.round(size / part);
   const per = unit / part;
   const large = Math.floor(small / per);
@@ -48,7 +48,7 @@ function formatValue(axis, value, digits = 4) {
 function tickFormatter(axis) {
   return (value) =>
     axis.unit === "seconds" && value >= MINUTE && value < 2 * MINUTE && value !== MINUTE
-      ? `1 m ${formatNumber(value - MINUTE)} s`
+      ? `1 min ${formatNumber(value - MINUTE)} s`
       : formatValue(axis, Number(value.toPrecision(10)), 6);
 }
 
@@ -150,6 +150,8 @@ function createScale(axis, values, range, {from = null, until = null, padding = 
     if (until === null || high > until) high += stretch;
   }
   const domain = [low, high];
+  // Labels such as "2 min 30 s" need more space.
+  if (axis.unit === "seconds" && high > MINUTE && range[1] > range[0] + 1) tickDistance = Math.max(tickDistance, 76);
   const maxTicks = Math.max(2, Math.floor(Math.abs(range[1] - range[0]) / tickDistance));
   return {
     axis,
@@ -206,4 +208,9 @@ function shorten(text, width, size = 12) {
 /** The width of the tick labels of a vertical axis. */
 function axisMargin(scale) {
   return Math.max(24, 12 + d3.max(scale.ticks, (tick) => textWidth(scale.tickFormat(tick))) || 0);
+}
+
+/** A vertical scale in pixels, for rows below each other. */
+function rowScale(top, height) {
+  return {type: "linear", domain: [0, height], range: [top, top + height], axis: null};
 }

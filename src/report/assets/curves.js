@@ -5,13 +5,14 @@ function drawCurves({x, y, curves, vertical_lines: lines}, width) {
     .map((curve) => ({
       ...curve,
       points: curve.points.filter(([a, b]) => isShowable(x, a) && isShowable(y, b)),
+      limits: curve.upper_limits.filter(([a, b]) => isShowable(x, a) && isShowable(y, b)),
       band: curve.band.filter(([a, low, high]) => isShowable(x, a) && isShowable(y, low) && isShowable(y, high)),
     }))
-    .filter((curve) => curve.points.length);
+    .filter((curve) => curve.points.length || curve.limits.length);
   if (!shown.length) return null;
-  const xValues = shown.flatMap((curve) => curve.points.map((point) => point[0]));
+  const xValues = shown.flatMap((curve) => [...curve.points, ...curve.limits].map((point) => point[0]));
   const yValues = shown.flatMap((curve) => [
-    ...curve.points.map((point) => point[1]),
+    ...[...curve.points, ...curve.limits].map((point) => point[1]),
     ...curve.band.flatMap((band) => band.slice(1)),
   ]);
   const shownLines = lines.filter((line) => isShowable(x, line.at));
@@ -36,7 +37,7 @@ function drawCurves({x, y, curves, vertical_lines: lines}, width) {
     from: 0,
     until,
     tickDistance: 46,
-    padding: 0.04,
+    padding: 0.08,
   });
   const styles = curveStyles(shown);
   const curvesToDraw = shown.map((curve) => ({...curve, points: thinOut(curve.points, xScale.toPixel)}));
@@ -44,50 +45,41 @@ function drawCurves({x, y, curves, vertical_lines: lines}, width) {
   return {
     above: y.label,
     below: x.label,
-    legend: legend(
-      shown.map((curve, index) => [
+    legend: legend([
+      ...(shown.length > 1 ? shown : []).map((curve, index) => [
         lineSample(styles[index].stroke, styles[index].width, null, styles[index].mark),
         curve.name,
       ]),
-    ),
-    chart: createPlot({
-      width,
-      height: height + labels.rows * 16,
-      marginLeft: margin.left,
-      marginRight: margin.right,
-      marginTop: margin.top,
-      marginBottom: margin.bottom,
-      x: xScale.plot,
-      y: yScale.plot,
-      marks: [
-        ...axisY(yScale),
-        ...axisX(xScale),
-        ...curvesToDraw.map(
-          (curve, index) =>
-            curve.band.length > 1 &&
-            Plot.areaY(curve.band, {
-              x: "0",
-              y1: "1",
-              y2: "2",
-              fill: styles[index].stroke,
-              fillOpacity: 0.16,
-              curve: curve.stepped ? "step-after" : "linear",
-            }),
-        ),
-        ...verticalLineMarks(labels, yScale),
-        ...curvesToDraw
-          .map((curve, index) => curveMarks(curve, styles[index], haveSymbols ? index / shown.length : 0))
-          .flat(),
-        ...curveTips(curvesToDraw, x, y),
-        tooltips(
-          labels.lines.map((line) => ({
-            x: line.at,
-            y: yScale.domain[1],
-            title: `${line.label}\n${formatValue(x, line.at)}`,
-          })),
-        ),
-      ],
-    }),
+      ...(shown.some((curve) => curve.limits.length) ? [upperLimitEntry()] : []),
+    ]),
+    chart: createPlot({width, height: height + labels.rows * 16, x: xScale.plot, y: yScale.plot}, [
+      ...axisY(yScale),
+      ...axisX(xScale),
+      ...curvesToDraw.map(
+        (curve, index) =>
+          curve.band.length > 1 &&
+          Plot.areaY(curve.band, {
+            x: "0",
+            y1: "1",
+            y2: "2",
+            fill: styles[index].stroke,
+            fillOpacity: 0.16,
+            curve: curve.stepped ? "step-after" : "linear",
+          }),
+      ),
+      ...verticalLineMarks(labels, yScale),
+      ...curvesToDraw
+        .map((curve, index) => curveMarks(curve, styles[index], haveSymbols ? index / shown.length : 0))
+        .flat(),
+      ...curveTips(curvesToDraw, x, y),
+      tooltips(
+        labels.lines.map((line) => ({
+          x: line.at,
+          y: yScale.domain[1],
+          title: `${line.label}\n${formatValue(x, line.at)}`,
+        })),
+      ),
+    ]),
   };
 }
 
@@ -106,7 +98,7 @@ function curveMarks(curve, style, shift) {
     strokeLinejoin: "round",
     curve: curve.stepped ? "step-after" : "linear",
   };
-  const marks = [Plot.line(curve.points, line)];
+  const marks = [Plot.line(curve.points, line), upperLimitArrows(curve.limits, {x: "0", y: "1", stroke: style.stroke})];
   const count = curve.points.length;
   const few =
     count <= 14
@@ -120,7 +112,7 @@ function curveMarks(curve, style, shift) {
         ...dotStyle(style.number, {r: 4}),
       }),
     );
-  else if (count === 1) marks.push(Plot.dot(curve.points, {x: "0", y: "1", r: 4, fill: style.stroke}));
+  else if (count <= 14 && !curve.stepped) marks.push(Plot.dot(curve.points, {x: "0", y: "1", r: 4, fill: style.stroke}));
   return marks;
 }
 

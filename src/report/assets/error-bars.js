@@ -7,13 +7,12 @@ function drawErrorBars({x, bars}, width) {
     shown: isShowable(x, bar.value) ? bar.value : null,
     low: bar.low === null || bar.value === null ? null : isShowable(x, bar.low) ? bar.low : x.logarithmic ? 0 : null,
     high: isShowable(x, bar.high) ? bar.high : null,
-    theory: isShowable(x, bar.theory) ? bar.theory : null,
   }));
-  if (!rows.some((row) => row.shown !== null || row.high !== null || row.theory !== null)) return null;
+  if (!rows.some((row) => row.shown !== null || row.high !== null)) return null;
   const narrow = width < 500;
   const groups = [...new Set(rows.map((row) => row.group))];
   const texts = rows.map((row) =>
-    row.value !== null ? formatValue(x, row.value) : row.high !== null ? `≤ ${formatValue(x, row.high)}` : "",
+    row.value !== null ? formatValue(x, row.value, 3) : row.high !== null ? `< ${formatValue(x, row.high, 3)}` : "",
   );
   const step = narrow ? 40 : rows.length > 25 ? 22 : 28;
   const names = d3.max(rows, (row) => textWidth(row.name)) + 14;
@@ -25,13 +24,13 @@ function drawErrorBars({x, bars}, width) {
   };
   const height = margin.top + rows.length * step + margin.bottom;
   const values = rows
-    .flatMap((row) => [row.shown, row.low || null, row.high, row.theory])
+    .flatMap((row) => [row.shown, row.low || null, row.high])
     .filter((value) => value !== null);
-  const [min, max] = d3.extent(values);
+  const min = d3.min(values);
   const xScale = createScale(x, values, [margin.left, width - margin.right], {
     tickDistance: narrow ? 60 : 80,
     padding: 0.04,
-    ...(min >= 0 && min < 0.4 * max ? {from: 0} : {}),
+    ...(min >= 0 ? {from: 0} : {}),
   });
   const at = (row) => row.index * step + step * (narrow ? 0.68 : 0.5);
   const start = xScale.domain[0];
@@ -40,95 +39,76 @@ function drawErrorBars({x, bars}, width) {
   return {
     above: null,
     below: x.label,
-    legend: errorBarsLegend(rows, groups, bounded),
-    chart: createPlot({
-      width,
-      height,
-      marginLeft: margin.left,
-      marginRight: margin.right,
-      marginTop: margin.top,
-      marginBottom: margin.bottom,
-      x: xScale.plot,
-      y: {
-        type: "linear",
-        domain: [0, rows.length * step],
-        range: [margin.top, margin.top + rows.length * step],
-        axis: null,
-      },
-      marks: [
-        ...axisX(xScale),
-        Plot.ruleY(rows, {y: at, x1: () => start, x2: () => xScale.domain[1], stroke: "var(--grid)"}),
-        Plot.text(rows, {
-          x: () => start,
-          y: narrow ? (row) => row.index * step + 11 : at,
-          text: (row) => shorten(row.name, narrow ? width - 24 : margin.left - 12),
-          textAnchor: narrow ? "start" : "end",
-          dx: narrow ? -8 : -10,
-          fontSize: 12.5,
-        }),
-        Plot.text(rows, {
-          x: () => xScale.domain[1],
-          y: at,
-          text: (row) => texts[row.index],
-          textAnchor: "start",
-          dx: 10,
-          fontStyle: {value: (row) => (row.shown === null ? "italic" : null)},
-          fill: "var(--muted)",
-        }),
-        Plot.link(
-          rows.filter((row) => row.shown !== null && row.low !== null && row.high !== null),
-          {
-            x1: (row) => Math.max(start, row.low),
-            x2: "high",
-            y1: at,
-            y2: at,
-            stroke: {value: (row) => colour(groupOf(row)), scale: null},
-            strokeWidth: 2.5,
-            strokeOpacity: 0.65,
-          },
-        ),
-        Plot.link(bounded, {
-          x1: () => start,
+    legend: errorBarsLegend(groups, bounded),
+    chart: createPlot({width, height, x: xScale.plot, y: rowScale(margin.top, rows.length * step)}, [
+      ...axisX(xScale),
+      Plot.ruleY(rows, {y: at, x1: () => start, x2: () => xScale.domain[1], stroke: "var(--grid)"}),
+      Plot.text(rows, {
+        x: () => start,
+        y: narrow ? (row) => row.index * step + 11 : at,
+        text: (row) => shorten(row.name, narrow ? width - 24 : margin.left - 12),
+        textAnchor: narrow ? "start" : "end",
+        dx: narrow ? -8 : -10,
+        fontSize: 12.5,
+      }),
+      Plot.text(rows, {
+        x: () => xScale.domain[1],
+        y: at,
+        text: (row) => texts[row.index],
+        textAnchor: "start",
+        dx: 10,
+        fontStyle: {value: (row) => (row.shown === null ? "italic" : null)},
+        fill: "var(--muted)",
+      }),
+      Plot.link(
+        rows.filter((row) => row.shown !== null && row.low !== null && row.high !== null),
+        {
+          x1: (row) => Math.max(start, row.low),
           x2: "high",
           y1: at,
           y2: at,
           stroke: {value: (row) => colour(groupOf(row)), scale: null},
-          strokeWidth: 2,
-          strokeDasharray: "2 4",
-        }),
-        Plot.vector(bounded, {
-          x: "high",
-          y: at,
-          rotate: 270,
-          length: 22,
-          anchor: "start",
-          stroke: {value: (row) => colour(groupOf(row)), scale: null},
-          strokeWidth: 2,
-        }),
-        Plot.text(bounded, {
-          x: "high",
-          y: at,
-          text: () => "|",
-          fill: {value: (row) => colour(groupOf(row)), scale: null},
-          fontWeight: "bold",
-        }),
+          strokeWidth: 2.5,
+          strokeOpacity: 0.65,
+        },
+      ),
+      Plot.link(bounded, {
+        x1: () => start,
+        x2: "high",
+        y1: at,
+        y2: at,
+        stroke: {value: (row) => colour(groupOf(row)), scale: null},
+        strokeWidth: 2,
+        strokeDasharray: "2 4",
+      }),
+      Plot.vector(bounded, {
+        x: "high",
+        y: at,
+        rotate: 270,
+        length: 22,
+        anchor: "start",
+        stroke: {value: (row) => colour(groupOf(row)), scale: null},
+        strokeWidth: 2,
+      }),
+      Plot.text(bounded, {
+        x: "high",
+        y: at,
+        text: () => "|",
+        fill: {value: (row) => colour(groupOf(row)), scale: null},
+        fontWeight: "bold",
+      }),
+      ...groups.map((group, number) =>
         Plot.dot(
-          rows.filter((row) => row.theory !== null),
-          {x: "theory", y: at, symbol: "diamond", r: 7, stroke: "var(--ink)", strokeWidth: 1.5},
+          rows.filter((row) => row.shown !== null && row.group === group),
+          {
+            x: "shown",
+            y: at,
+            ...dotStyle(number, {r: 4.5}),
+          },
         ),
-        ...groups.map((group, number) =>
-          Plot.dot(
-            rows.filter((row) => row.shown !== null && row.group === group),
-            {
-              x: "shown",
-              y: at,
-              ...dotStyle(number, {r: 4.5}),
-            },
-          ),
-        ),
-        tooltips(rows.flatMap((row) => errorBarTips(row, x, at))),
-      ],
-    }),
+      ),
+      tooltips(rows.flatMap((row) => errorBarTips(row, x, at))),
+    ]),
   };
 }
 
@@ -139,19 +119,11 @@ function errorBarTips(row, x, at) {
   if (row.shown !== null && row.low !== null && row.high !== null)
     lines.push(`95 %: ${formatValue(x, row.low)} to ${formatValue(x, row.high)}`);
   if (row.shown === null && row.high !== null) lines.push(`none observed: at most ${formatValue(x, row.high)} (95 %)`);
-  if (row.theory !== null) lines.push(`theory: ${formatValue(x, row.theory)}`);
-  return [row.shown ?? row.high, row.theory]
-    .filter((value) => value !== null)
-    .map((value) => ({x: value, y: at(row), title: lines.join("\n")}));
+  return row.shown === null && row.high === null ? [] : [{x: row.shown ?? row.high, y: at(row), title: lines.join("\n")}];
 }
 
-function errorBarsLegend(rows, groups, bounded) {
-  const entries =
-    groups.length > 1 || rows.some((row) => row.theory !== null) || bounded.length
-      ? groups.map((group, number) => [errorBarSample(number), group || "simulated"])
-      : [];
-  if (rows.some((row) => row.theory !== null))
-    entries.push([sample(18, symbolSample("diamond", "var(--ink)", 9, {hollow: true, size: 48})), "theory"]);
+function errorBarsLegend(groups, bounded) {
+  const entries = groups.length > 1 ? groups.map((group, number) => [errorBarSample(number), group]) : [];
   if (bounded.length) entries.push([lineSample("var(--muted)", 2, "2 4"), "none observed: at most this (95 %)"]);
   return legend(entries);
 }

@@ -5,17 +5,18 @@ const CONDITIONS = {
   paused: {name: "paused", fill: () => pattern("paused", "var(--colour-3)", 5)},
   partitioned: {name: "partitioned", fill: () => pattern("partitioned", "var(--colour-0)", 1)},
   degraded: {name: "degraded", fill: () => pattern("degraded", "var(--colour-5)", 2)},
+  leader: {name: "leader", fill: () => "var(--colour-2)", inset: 4},
 };
 const DEAD = "declared dead";
 const SUSPECTED = "suspected";
 /** The height of the bar for the condition of a node. */
-const CONDITION_HEIGHT = 11;
+const CONDITION_HEIGHT = 16;
 /** The height of the bar for an opinion. */
 const OPINION_HEIGHT = 5;
 /** The space between two bars, so that both outlines are visible. */
 const GAP = 2;
 /** The maximum number of rows of opinions in a lane. */
-const MAX_ROWS = 6;
+const MAX_ROWS = 4;
 
 function drawLanes({x, lanes, from, until}, width) {
   if (!lanes.length || !(until > from)) return null;
@@ -32,10 +33,10 @@ function drawLanes({x, lanes, from, until}, width) {
   for (const lane of packed) {
     lane.top = totalHeight + 5;
     lane.bottom = lane.top + CONDITION_HEIGHT + (lane.rows ? lane.rows * (OPINION_HEIGHT + GAP) + 1 : 0);
-    totalHeight = lane.bottom + 5;
+    totalHeight = lane.bottom + 9;
   }
   const longest = d3.max(packed, (lane) => textWidth(lane.name)) + 10;
-  const margin = {left: Math.max(30, Math.min(longest, width < 500 ? 84 : 190)), right: 20, top: 22, bottom: 26};
+  const margin = {left: Math.max(30, Math.min(longest, width < 500 ? 84 : 190)), right: 20, top: 4, bottom: 26};
   const height = margin.top + totalHeight + margin.bottom;
   const xScale = createScale(x, [from, until], [margin.left, width - margin.right], {
     tickDistance: width < 500 ? 64 : 88,
@@ -44,9 +45,9 @@ function drawLanes({x, lanes, from, until}, width) {
     lane.states.map((state) => ({
       ...state,
       lane,
-      y1: lane.top,
-      y2: lane.top + CONDITION_HEIGHT,
-      fill: CONDITIONS[state.condition]?.fill() ?? "var(--muted)",
+      y1: lane.top + (CONDITIONS[state.condition].inset ?? 0),
+      y2: lane.top + CONDITION_HEIGHT - (CONDITIONS[state.condition].inset ?? 0),
+      fill: CONDITIONS[state.condition].fill(),
     })),
   );
   const opinions = packed.flatMap((lane) =>
@@ -65,46 +66,36 @@ function drawLanes({x, lanes, from, until}, width) {
     above: null,
     below: x.label,
     legend: lanesLegend(states, opinions),
-    chart: createPlot({
-      width,
-      height,
-      marginLeft: margin.left,
-      marginRight: margin.right,
-      marginTop: margin.top,
-      marginBottom: margin.bottom,
-      x: xScale.plot,
-      y: {type: "linear", domain: [0, totalHeight], range: [margin.top, margin.top + totalHeight], axis: null},
-      marks: [
-        ...axisX(xScale),
-        ...axisX(xScale, {grid: false, anchor: "top"}),
-        // A thin line where the node is up.
-        Plot.ruleY(packed, {
-          y: (lane) => lane.top + CONDITION_HEIGHT / 2,
-          x1: () => from,
-          x2: () => until,
-          stroke: "var(--line)",
-          strokeWidth: 3,
-        }),
-        Plot.text(packed, {
-          x: () => from,
-          y: (lane) => lane.top + CONDITION_HEIGHT / 2,
-          text: (lane) => shorten(lane.name, margin.left - 8),
-          textAnchor: "end",
-          dx: -8,
-          fontSize: 12,
-        }),
-        bars(states, {minWidth: 2.5}),
-        bars(
-          opinions.filter((opinion) => !opinion.wrong),
-          {minWidth: 2},
-        ),
-        bars(
-          opinions.filter((opinion) => opinion.wrong),
-          {minWidth: 3, stroke: "var(--ink)", strokeWidth: 0.9},
-        ),
-        tooltips(lanePoints(states, opinions, x, xScale)),
-      ],
-    }),
+    chart: createPlot({width, height, x: xScale.plot, y: rowScale(margin.top, totalHeight)}, [
+      ...axisX(xScale),
+      // A thin line where the node is up.
+      Plot.ruleY(packed, {
+        y: (lane) => lane.top + CONDITION_HEIGHT / 2,
+        x1: () => from,
+        x2: () => until,
+        stroke: "var(--line)",
+        strokeWidth: 3,
+      }),
+      Plot.text(packed, {
+        x: () => from,
+        y: (lane) => lane.top + CONDITION_HEIGHT / 2,
+        text: (lane) => shorten(lane.name, margin.left - 8),
+        textAnchor: "end",
+        dx: -8,
+        fontSize: 12,
+      }),
+      // The narrow bar of a leader lies on top of its faults.
+      bars(d3.sort(states, (state) => state.y1), {minWidth: 2.5, stroke: "var(--paper)"}),
+      bars(
+        opinions.filter((opinion) => !opinion.wrong),
+        {minWidth: 2},
+      ),
+      bars(
+        opinions.filter((opinion) => opinion.wrong),
+        {minWidth: 3, stroke: "var(--ink)", strokeWidth: 0.9},
+      ),
+      tooltips(lanePoints(states, opinions, x, xScale)),
+    ]),
   };
 }
 
@@ -181,6 +172,6 @@ function lanesLegend(states, opinions) {
   if (opinions.some((opinion) => !opinion.dead)) entries.push([areaSample("var(--suspected)", {height: 3}), SUSPECTED]);
   if (opinions.some((opinion) => opinion.dead)) entries.push([areaSample("var(--dead)", {height: 6}), DEAD]);
   if (opinions.some((opinion) => opinion.wrong))
-    entries.push([areaSample("var(--dead)", {height: 6, stroke: "var(--ink)"}), "outlined: wrong, the node was up"]);
+    entries.push([areaSample("none", {height: 6, stroke: "var(--ink)"}), "outlined: the node was alive"]);
   return legend(entries);
 }

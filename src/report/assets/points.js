@@ -18,7 +18,7 @@ function drawPoints({x, y, points}, width) {
     ...rows.map((row) => row.y),
     ...withErrorBars.flatMap((row) => (row.isBound ? [] : (row.y_range ?? []))),
   ];
-  const height = heightFor(width, 420);
+  const height = heightFor(width, 360);
   const fromZero = (axis, values) =>
     !axis.logarithmic && d3.min(values) >= 0 && d3.min(values) < 0.4 * d3.max(values) ? {from: 0} : {};
   const margin = {right: 20, top: 10, bottom: 28};
@@ -33,7 +33,7 @@ function drawPoints({x, y, points}, width) {
     padding: 0.05,
     ...fromZero(x, xValues),
   });
-  const front = rows.filter((row) => row.on_front).sort((a, b) => a.x - b.x || b.y - a.y);
+  const front = rows.filter((row) => row.on_front && !row.isBound).sort((a, b) => a.x - b.x || b.y - a.y);
   const area = {left: margin.left, right: width - 4, top: 0, bottom: height - margin.bottom};
   const labels = placeLabels(
     rows
@@ -54,87 +54,68 @@ function drawPoints({x, y, points}, width) {
     above: y.label,
     below: x.label,
     legend: pointsLegend(rows, groups, front),
-    chart: createPlot({
-      width,
-      height,
-      marginLeft: margin.left,
-      marginRight: margin.right,
-      marginTop: margin.top,
-      marginBottom: margin.bottom,
-      x: xScale.plot,
-      y: yScale.plot,
-      marks: [
-        ...axisY(yScale),
-        ...axisX(xScale),
-        errorBars(
-          withErrorBars.filter((row) => row.x_range),
-          xScale,
-          yScale,
-          colourOf,
-          true,
-        ),
-        errorBars(
-          withErrorBars.filter((row) => row.y_range && !row.isBound),
-          xScale,
-          yScale,
-          colourOf,
-          false,
-        ),
-        front.length > 1 && Plot.line(front, {x: "x", y: "y", stroke: "var(--ink)", strokeWidth: 1.4}),
-        Plot.vector(
-          rows.filter((row) => row.isBound),
-          {
-            x: "x",
-            y: "y",
-            rotate: 180,
-            length: 16,
-            anchor: "start",
-            strokeWidth: 1.4,
-            stroke: {value: colourOf, scale: null},
-            strokeOpacity: rows.length > MAX_ERROR_BARS ? 0.6 : 1,
-          },
-        ),
-        ...groups.flatMap((group, number) =>
-          [false, true].map((isFront) =>
-            Plot.dot(
-              rows.filter((row) => row.group === group && row.on_front === isFront),
-              {
-                x: "x",
-                y: "y",
-                symbol: symbol(number),
-                r: isFront ? 5 : rows.length > MAX_ERROR_BARS ? 3 : 4,
-                fill: colour(number),
-                fillOpacity: isFront || !front.length ? 1 : 0.35,
-                stroke: isFront ? "var(--ink)" : colour(number),
-                strokeWidth: isFront ? 1.3 : 1,
-                strokeOpacity: isFront || rows.length <= MAX_ERROR_BARS ? 1 : 0.6,
-              },
-            ),
+    chart: createPlot({width, height, x: xScale.plot, y: yScale.plot}, [
+      ...axisY(yScale),
+      ...axisX(xScale),
+      errorBars(
+        withErrorBars.filter((row) => row.x_range),
+        xScale,
+        yScale,
+        colourOf,
+        true,
+      ),
+      errorBars(
+        withErrorBars.filter((row) => row.y_range && !row.isBound),
+        xScale,
+        yScale,
+        colourOf,
+        false,
+      ),
+      front.length > 1 && Plot.line(front, {x: "x", y: "y", stroke: "var(--ink)", strokeWidth: 1.4}),
+      upperLimitArrows(
+        rows.filter((row) => row.isBound),
+        {x: "x", y: "y", stroke: {value: colourOf, scale: null}},
+      ),
+      ...groups.flatMap((group, number) =>
+        [false, true].map((isFront) =>
+          Plot.dot(
+            rows.filter((row) => row.group === group && row.on_front === isFront),
+            {
+              x: "x",
+              y: "y",
+              symbol: symbol(number),
+              r: isFront ? 5 : rows.length > MAX_ERROR_BARS ? 3 : 4,
+              fill: colour(number),
+              fillOpacity: isFront || !front.length ? 1 : 0.35,
+              stroke: isFront ? "var(--ink)" : colour(number),
+              strokeWidth: isFront ? 1.3 : 1,
+              strokeOpacity: isFront || rows.length <= MAX_ERROR_BARS ? 1 : 0.6,
+            },
           ),
         ),
-        ...labels.map((label) =>
-          Plot.text([label], {
-            x: "x",
-            y: "y",
-            text: "text",
-            dx: label.dx,
-            dy: label.dy,
-            textAnchor: label.textAnchor,
-            fontSize: 12,
-            stroke: "var(--paper)",
-            strokeWidth: 4,
-            fill: "var(--ink)",
-          }),
-        ),
-        tooltips(
-          rows.map((row) => ({
-            x: row.x,
-            y: row.y,
-            title: row.tooltip || `${formatValue(x, row.x)}, ${row.isBound ? "≤ " : ""}${formatValue(y, row.y)}`,
-          })),
-        ),
-      ],
-    }),
+      ),
+      ...labels.map((label) =>
+        Plot.text([label], {
+          x: "x",
+          y: "y",
+          text: "text",
+          dx: label.dx,
+          dy: label.dy,
+          textAnchor: label.textAnchor,
+          fontSize: 12,
+          stroke: "var(--paper)",
+          strokeWidth: 4,
+          fill: "var(--ink)",
+        }),
+      ),
+      tooltips(
+        rows.map((row) => ({
+          x: row.x,
+          y: row.y,
+          title: row.tooltip || `${formatValue(x, row.x)}, ${row.isBound ? "≤ " : ""}${formatValue(y, row.y)}`,
+        })),
+      ),
+    ]),
   };
 }
 
@@ -166,17 +147,9 @@ function pointsLegend(rows, groups, front) {
         svgElement("path", {d: "M1 7H27", stroke: "var(--ink)", "stroke-width": 1.4}),
         symbolSample(symbol(0), "var(--ink)", 14, {hollow: true}),
       ),
-      "Pareto front: no other point is better in both values",
+      "no other point is better in both values",
     ]);
   }
-  if (rows.some((row) => row.isBound)) {
-    entries.push([
-      sample(
-        14,
-        svgElement("path", {d: "M7 1V13M3 8L7 13L11 8", stroke: "var(--muted)", "stroke-width": 1.5, fill: "none"}),
-      ),
-      "none observed: at most this (95 %)",
-    ]);
-  }
+  if (rows.some((row) => row.isBound)) entries.push(upperLimitEntry());
   return legend(entries);
 }

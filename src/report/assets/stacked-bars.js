@@ -30,35 +30,27 @@ function drawStackedBars({x, y, categories, bars: stacks}, width) {
     above: y.label,
     below: x.label,
     legend: legend(
-      categories.flatMap((name, category) => (occurs[category] ? [[areaSample(areaFill(category)), name]] : [])),
+      categories.flatMap((name, category) =>
+        occurs[category] && name !== y.label ? [[areaSample(areaFill(category)), name]] : [],
+      ),
     ),
-    chart: createPlot({
-      width,
-      height,
-      marginLeft: margin.left,
-      marginRight: margin.right,
-      marginTop: margin.top,
-      marginBottom: margin.bottom,
-      x: xScale.plot,
-      y: yScale.plot,
-      marks: [
-        ...axisY(yScale),
-        ...axisX(xScale, {grid: false}),
-        Plot.rect(bars, {
-          x1: "from",
-          x2: "until",
-          y1: "low",
-          y2: "high",
-          fill: {value: (bar) => areaFill(bar.category), scale: null},
-          insetLeft: inset,
-          insetRight: inset,
-          stroke: narrowest > 3 ? "var(--paper)" : null,
-          strokeWidth: 0.75,
-        }),
-        Plot.ruleY([0], {stroke: "var(--muted)"}),
-        stackTips(stacks, categories, x, y),
-      ],
-    }),
+    chart: createPlot({width, height, x: xScale.plot, y: yScale.plot}, [
+      ...axisY(yScale),
+      ...axisX(xScale, {grid: false}),
+      Plot.rect(bars, {
+        x1: "from",
+        x2: "until",
+        y1: "low",
+        y2: "high",
+        fill: {value: (bar) => areaFill(bar.category), scale: null},
+        insetLeft: inset,
+        insetRight: inset,
+        stroke: narrowest > 3 ? "var(--paper)" : null,
+        strokeWidth: 0.75,
+      }),
+      Plot.ruleY([0], {stroke: "var(--muted)"}),
+      stackTips(stacks, categories, x, y),
+    ]),
   };
 }
 

@@ -212,9 +212,22 @@ function placeLabels(labels, {left, right, top, bottom}, obstacles = []) {
   return placed;
 }
 
-/** Creates a chart with Observable Plot. */
-function createPlot(options) {
-  const chart = Plot.plot({className: "plot", ...options, marks: options.marks.filter(Boolean)});
+/** The legend entry for the arrow of an upper limit. */
+function upperLimitEntry() {
+  const arrow = svgElement("path", {d: "M7 1V13M3 8L7 13L11 8", stroke: "var(--muted)", "stroke-width": 1.5, fill: "none"});
+  return [sample(14, arrow), "none observed: at most this (95 %)"];
+}
+
+/** Arrows that point down from upper limits. */
+function upperLimitArrows(limits, options) {
+  return Plot.vector(limits, {rotate: 180, length: 16, anchor: "start", strokeWidth: 1.6, ...options});
+}
+
+/** Creates a chart with Observable Plot. Its margins are what the ranges of the scales `x` and `y` leave free. */
+function createPlot({width, height, x, y}, marks) {
+  const [top, bottom] = d3.extent(y.range);
+  const margins = {marginLeft: x.range[0], marginRight: width - x.range[1], marginTop: top, marginBottom: height - bottom};
+  const chart = Plot.plot({className: "plot", width, height, ...margins, x, y, marks: marks.filter(Boolean)});
   // The surrounding element has the title and the description for screen readers.
   chart.setAttribute("aria-hidden", "true");
   return chart;

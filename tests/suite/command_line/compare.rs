@@ -10,16 +10,13 @@ use crate::program::{hbsim, hbsim_ok, hbsim_with_input, project, scratch, utf8};
 fn the_table_has_a_row_for_each_scenario() {
     // A crash within a minute, so that the test is fast.
     let short = ["--set", "duration=70s", "--set", "faults.0.at={between=[\"31s\",\"40s\"]}"];
-    let table = hbsim_ok(&[&["compare", "same-crashes", "--replications", "2"], &short[..]].concat()).stdout;
-    for words in [
-        "\nAll scenarios have the same 10 crashes: the same nodes crash at the same times.\n",
-        "± ",
-        "Use --replications 10 or more",
-    ] {
+    let table =
+        hbsim_ok(&[&["compare", "same-crashes", "--all", "--replications", "2"], &short[..]].concat()).stdout;
+    for words in ["All scenarios have the same 10 crashes.", " ±", "Use --replications 10 or more"] {
         assert!(table.contains(words), "{words}\n{table}");
     }
     for topology in ["centralized", "pull", "peers", "gossip", "swim", "hierarchical"] {
-        for words in ["10/10", "digest "] {
+        for words in ["10/10", "B/s", "digest "] {
             let has_row = table.lines().any(|line| line.starts_with(topology) && line.contains(words));
             assert!(has_row, "{topology} {words}\n{table}");
         }
@@ -37,7 +34,7 @@ fn different_crashes_are_reported_even_with_quiet() {
         "The crashes of timeout-or-misses and first differ, so part of the difference is random.\n"
     );
     let without = hbsim_ok(&["compare", "first", "pull", "--set", "faults=[]", "--replications", "2", "-q"]);
-    assert!(without.stdout.contains("\nNo scenario has a crash that counts.\n"), "{}", without.stdout);
+    assert!(without.stdout.contains("No scenario has a crash that counts.\n"), "{}", without.stdout);
     assert_eq!(without.stderr, "");
 }
 
@@ -99,7 +96,7 @@ fn comparisons_are_as_stored_in_tests_compare() {
         ("one-scenario", &["tests/compare/lonely.toml", "tests/compare/lonely.toml"]),
         ("different-crashes", &["first", "ties", "--replications", "2"]),
     ] {
-        let report = hbsim_ok(&[&["compare", "--quiet"], arguments].concat()).stdout;
+        let report = hbsim_ok(&[&["compare", "--quiet", "--all"], arguments].concat()).stdout;
         assert!(report.lines().all(|line| line.chars().count() <= 80), "{name}\n{report}");
         differences.extend(difference(&project().join(format!("tests/compare/{name}.txt")), &report));
     }
@@ -153,6 +150,6 @@ fn a_results_folder_can_be_compared_without_simulating_again() {
         assert!(output.stderr.contains(words), "{}", output.stderr);
         assert!(output.stderr.contains("/scenario.toml"), "{}", output.stderr);
     };
-    assert_rejected(&["--seed", "2"], "--set, --nodes, --seed and --replications cannot change the results");
+    assert_rejected(&["--seed", "2"], "cannot change the results");
     hbsim_ok(&["compare", utf8(&out.join("scenario.toml")), scenario, "--quiet"]);
 }

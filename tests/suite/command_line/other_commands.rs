@@ -213,7 +213,7 @@ fn new_writes_a_valid_scenario_and_replaces_no_file() {
     assert_eq!(new(&["-"]).stdout, read(), "- is standard output");
     let run = hbsim_in(&folder, &["run", "scenario.toml"]);
     assert_eq!((run.code, run.stderr.as_str()), (Some(0), ""));
-    assert!(run.stdout.starts_with("scenario\n"), "{}", run.stdout);
+    assert!(run.stdout.contains("A crash is detected after "), "{}", run.stdout);
 
     fs::write(folder.join("scenario.toml"), "mine").expect("the file can be written");
     let second = new(&["scenario.toml"]);

@@ -13,7 +13,8 @@ fn reports_with_long_names_and_numbers_fit_80_columns() {
         &["network.latency.value=1s 234567891ns", "topology.interval=17s 123456789ns"],
         &["network.loss=0.4", "duration=5m", "faults.0.at=3m"],
     ] {
-        let mut arguments = vec!["run", "first", "--replications", "2", "--set", "cluster.nodes=200"];
+        let mut arguments =
+            vec!["run", "first", "--all", "--replications", "2", "--set", "cluster.nodes=200"];
         sets.iter().for_each(|set| arguments.extend(["--set", set]));
         for line in hbsim_ok(&arguments).stdout.lines() {
             assert!(line.chars().count() <= 80, "{sets:?}: {} columns\n{line}", line.chars().count());

@@ -18,7 +18,7 @@ fn all_formats_contain_the_same_result() {
     assert_eq!(summary.rows().len(), 1);
     let digest = summary.first().text("digest");
     assert_eq!(digest.len(), 32, "{}", csv.stdout);
-    assert!(table.stdout.ends_with(&format!("\ndigest {digest}\n")), "{}", table.stdout);
+    assert!(table.stdout.contains(&format!("\ndigest {digest}\n")), "{}", table.stdout);
     assert!(json.stdout.contains(&format!("\"digest\": \"{digest}\"")), "{}", json.stdout);
     assert!(json.stdout.starts_with("[\n  {\n") && json.stdout.ends_with("\n  }\n]\n"), "{}", json.stdout);
     for column in &summary.columns {
@@ -56,15 +56,13 @@ fn warnings_go_to_standard_error_and_quiet_hides_them() {
 #[test]
 fn notice_and_try_are_printed_only_for_the_unchanged_scenario() {
     for unchanged in [&[][..], &["--seed", "3"], &["--set", "name=mine", "--set", "seed=3"]] {
-        let report = run_first(unchanged).stdout;
+        let report = run_first(&[unchanged, &["--all"]].concat()).stdout;
         assert!(report.contains("\nNotice: ") && report.contains("\nTry: "), "{unchanged:?}\n{report}");
     }
-    let changed = run_first(&["--seed", "3", "--set", "detector.misses=2"]).stdout;
+    let changed = run_first(&["--all", "--set", "detector.misses=2"]).stdout;
     assert!(!changed.contains("Notice: ") && !changed.contains("Try: "), "{changed}");
-    let note = "\nNotice and Try are left out because the scenario was changed.\n";
-    assert!(changed.contains(note), "{changed}");
-    let without = run_first(&["--set", "detector.misses=2", "--set", "notice=\"\"", "--set", "try=\"\""]);
-    assert!(!without.stdout.contains("left out"), "{}", without.stdout);
+    assert!(changed.contains("after 2 missed heartbeats") && !changed.contains("three missed"), "{changed}");
+    assert!(!run_first(&[]).stdout.contains("Notice: "), "notes need --all");
 }
 
 #[test]
@@ -180,8 +178,9 @@ fn a_scenario_is_a_file_a_built_in_name_or_standard_input() {
     assert_eq!(run_in_folder("first"), expected, "a folder with the same name does not matter");
     fs::write(folder.join("mine.toml"), text.replace("name = \"first\"\n", ""))
         .expect("the file can be written");
-    let report = run_in_folder("mine.toml");
-    assert!(report.starts_with("mine\n"), "the file name is the default name: {report}");
+    let report =
+        hbsim_ok(&["run", utf8(&folder.join("mine.toml")), "--replications", "2", "--format", "csv"]).stdout;
+    assert!(report.contains("\nmine,"), "the file name is the default name: {report}");
 }
 
 #[test]

@@ -1,0 +1,311 @@
+//! Several results side by side: the scenarios of a comparison, or the settings of a sweep.
+
+mod charts;
+mod tables;
+
+use super::Summary;
+use super::charts::{differ, number_axis, plotted_value, time_axis};
+use super::pareto::pareto_front;
+use super::setup::{list_text, range_text};
+use crate::numbers::{byte_rate, counted, how_often, short_duration, short_number};
+use crate::report::chart::NumberAxis;
+use crate::statistics::Estimate;
+
+/// The measures that are shown of each alternative.
+const MEASURES: [&str; 12] = [
+    "detected",
+    "undetected",
+    DETECTION.measure,
+    "detection_s_p99",
+    "detection_all_s_mean",
+    "false_positives",
+    RATE.measure,
+    PER_RUN.measure,
+    "false_downtime_s",
+    "stuck_down",
+    MESSAGES.measure,
+    BYTES.measure,
+];
+
+/// The part of a summary that is shown. A sweep keeps it for thousands of cells.
+pub(super) struct MainMeasures {
+    replications: u32,
+    estimates: [Option<Estimate>; MEASURES.len()],
+}
+
+impl MainMeasures {
+    pub(super) fn of(summary: &Summary) -> MainMeasures {
+        MainMeasures {
+            replications: summary.replications,
+            estimates: MEASURES.map(|name| summary.estimate(name)),
+        }
+    }
+
+    fn estimate(&self, name: &str) -> Option<Estimate> {
+        self.estimates[MEASURES.iter().position(|measure| *measure == name)?]
+    }
+
+    fn value(&self, name: &str) -> f64 {
+        self.estimate(name).map_or(0.0, |estimate| estimate.value)
+    }
+}
+
+/// A scenario or a setting, with its results.
+pub(super) struct Alternative {
+    /// Its name in a sentence.
+    pub(super) name: String,
+    /// Its cells in the first columns of a table.
+    pub(super) labels: Vec<String>,
+    pub(super) measures: MainMeasures,
+    /// Its network and faults in words.
+    pub(super) conditions: String,
+    /// The false positives per node and day according to theory.
+    pub(super) calculated: Option<f64>,
+}
+
+/// The alternatives that are compared. Other functions refer to them by their index.
+pub(super) struct Alternatives<'a> {
+    /// `scenario` or `setting`.
+    pub(super) noun: &'static str,
+    /// Whether they are settings to choose from. A setting is no better than another because its network is.
+    pub(super) is_choice: bool,
+    /// The headings above the labels.
+    pub(super) columns: Vec<String>,
+    pub(super) all: Vec<Alternative>,
+    /// Whether pairs of runs show a difference in a measure between two alternatives whose own intervals overlap.
+    pub(super) pairs_differ: &'a dyn Fn([usize; 2], &str) -> bool,
+}
+
+/// A measure by which alternatives are compared. Lower values are better.
+#[derive(Clone, Copy)]
+pub(super) struct Criterion {
+    pub(super) measure: &'static str,
+    pub(super) label: &'static str,
+    /// Formats a value for a table.
+    pub(super) format: fn(f64) -> String,
+}
+
+pub(super) const DETECTION: Criterion =
+    Criterion { measure: "detection_s_mean", label: "mean detection time", format: short_duration };
+const RATE: Criterion = Criterion {
+    measure: "false_positives_per_node_day",
+    label: "false positives per node and day",
+    format: short_number,
+};
+const PER_RUN: Criterion =
+    Criterion { measure: "false_positives_per_run", label: "false positives per run", format: short_number };
+pub(super) const MESSAGES: Criterion =
+    Criterion { measure: "messages_per_s", label: "messages per second", format: short_number };
+pub(super) const BYTES: Criterion =
+    Criterion { measure: "bytes_per_s", label: "bytes per second", format: byte_rate };
+
+/// The lowest or highest value of a criterion, and the alternatives that do not differ measurably from it.
+struct Extreme {
+    value: f64,
+    members: Vec<usize>,
+}
+
+impl Alternatives<'_> {
+    /// How fast, how often wrong, at what cost.
+    pub(super) fn answer(&self) -> String {
+        let warning = |measure: &str, text: &str| {
+            let affected = self.matching(|measures| measures.value(measure) > 0.0);
+            (!affected.is_empty()).then(|| format!("{text} ({}).", self.names(&affected)))
+        };
+        let undetected = warning("undetected", "Some crashes are never detected");
+        let start = if undetected.is_some() { "Elsewhere, a" } else { "A" };
+        let sentences = [
+            warning("stuck_down", "Living nodes stay marked down"),
+            undetected,
+            self.range(DETECTION, short_duration)
+                .map(|range| format!("{start} crash is detected on average after {range}.")),
+            self.false_positive_sentence(),
+            self.range(BYTES, byte_rate).map(|range| format!("The cost is {range}.")),
+        ];
+        sentences.into_iter().flatten().collect::<Vec<_>>().join(" ")
+    }
+
+    fn false_positive_sentence(&self) -> Option<String> {
+        let without = self.matching(|measures| measures.value("false_positives") == 0.0);
+        let criterion = self.false_positives();
+        if without.len() == self.all.len() {
+            Some("No false positives.".to_owned())
+        } else if !without.is_empty() {
+            let others = self.matching(|measures| measures.value("false_positives") > 0.0);
+            let fastest = self
+                .extremes(DETECTION, &without)
+                .filter(|_| self.is_choice && self.varies(DETECTION))
+                .map(|[low, _]| {
+                    format!(
+                        " The fastest without any takes {} ({}).",
+                        short_duration(low.value),
+                        self.names(&low.members)
+                    )
+                });
+            Some(format!(
+                "False positives were seen with {}.{}",
+                self.names(&others),
+                fastest.unwrap_or_default()
+            ))
+        } else if criterion.measure == RATE.measure {
+            Some(format!("Per node, a false positive occurs {}.", self.range(criterion, how_often)?))
+        } else {
+            Some(format!(
+                "The number of false positives per run is {}.",
+                self.range(criterion, short_number)?
+            ))
+        }
+    }
+
+    /// The number of runs and the conditions.
+    pub(super) fn setup(&self) -> String {
+        let runs = || self.all.iter().map(|one| one.measures.replications);
+        let [min, max] = [runs().min(), runs().max()].map(|runs| counted(runs.unwrap_or(0).into(), "run"));
+        let conditions = match self.all.split_first() {
+            Some((first, others)) if others.iter().all(|other| other.conditions == first.conditions) => {
+                first.conditions.as_str()
+            }
+            _ => "under different conditions",
+        };
+        format!(
+            "{}, {} each, {conditions}.",
+            counted(self.all.len() as f64, self.noun),
+            range_text([min, max])
+        )
+    }
+
+    /// The rate of false positives, or their number if a fault that happens only once gives no rate.
+    pub(super) fn false_positives(&self) -> Criterion {
+        if self.all.iter().any(|one| one.measures.estimate(RATE.measure).is_some()) { RATE } else { PER_RUN }
+    }
+
+    /// The estimate of an alternative, if it has a finite one.
+    pub(super) fn estimate(&self, index: usize, criterion: Criterion) -> Option<Estimate> {
+        self.all[index].measures.estimate(criterion.measure).filter(|estimate| estimate.value.is_finite())
+    }
+
+    pub(super) fn indices(&self) -> Vec<usize> {
+        (0..self.all.len()).collect()
+    }
+
+    fn matching(&self, matches: impl Fn(&MainMeasures) -> bool) -> Vec<usize> {
+        (0..self.all.len()).filter(|index| matches(&self.all[*index].measures)).collect()
+    }
+
+    /// The names of a few alternatives, or the number of many.
+    fn names(&self, indices: &[usize]) -> String {
+        let names: Vec<&str> = indices.iter().map(|index| self.all[*index].name.as_str()).collect();
+        match names.len() {
+            1 => names.concat(),
+            2 if self.all.len() == 2 => format!("both {}s", self.noun),
+            count if count == self.all.len() => format!("all {count} {}s", self.noun),
+            2 if !names[0].contains(',') => list_text(&names),
+            count => format!("{count} of {} {}s", self.all.len(), self.noun),
+        }
+    }
+
+    /// The lowest and the highest value among some alternatives.
+    fn extremes(&self, criterion: Criterion, among: &[usize]) -> Option<[Extreme; 2]> {
+        let known: Vec<(usize, Estimate)> =
+            among.iter().filter_map(|index| Some((*index, self.estimate(*index, criterion)?))).collect();
+        let extreme = |&(index, estimate): &(usize, Estimate)| {
+            let is_tied = |(other_index, other): &&(usize, Estimate)| {
+                let are_apart = estimate
+                    .interval
+                    .zip(other.interval)
+                    .is_some_and(|(one, other)| one.high < other.low || other.high < one.low);
+                !(differ(estimate.value, other.value)
+                    && (are_apart || (self.pairs_differ)([index, *other_index], criterion.measure)))
+            };
+            Extreme {
+                value: estimate.value,
+                members: known.iter().filter(is_tied).map(|(index, _)| *index).collect(),
+            }
+        };
+        let by_value =
+            |one: &&(usize, Estimate), other: &&(usize, Estimate)| one.1.value.total_cmp(&other.1.value);
+        Some([known.iter().min_by(by_value)?, known.iter().max_by(by_value)?].map(extreme))
+    }
+
+    /// Whether some alternatives differ by more than their uncertainty.
+    pub(super) fn varies(&self, criterion: Criterion) -> bool {
+        self.extremes(criterion, &self.indices()).is_some_and(|[low, high]| low.members != high.members)
+    }
+
+    /// The lowest and the highest value. It names alternatives only if they differ measurably.
+    fn range(&self, criterion: Criterion, format: fn(f64) -> String) -> Option<String> {
+        let [low, high] = self.extremes(criterion, &self.indices())?;
+        let values = [low.value, high.value].map(format);
+        Some(if low.members != high.members {
+            range_text([low, high].map(|Extreme { value, members }| match members.len() {
+                1 => format!("{} ({})", format(value), self.names(&members)),
+                count
+                    if 2 * count > self.all.len()
+                        && members.iter().all(|index| {
+                            !differ(value, self.all[*index].measures.value(criterion.measure))
+                        }) =>
+                {
+                    format!("about {} ({})", format(value), self.names(&members))
+                }
+                _ => format(value),
+            }))
+        } else if differ(low.value, high.value) {
+            format!("{} (no clear winner)", range_text(values))
+        } else {
+            format!("{} ({})", range_text(values), self.names(&low.members))
+        })
+    }
+
+    /// The title of a chart of a criterion; `None` if there is no difference to draw.
+    pub(super) fn finding(&self, criterion: Criterion) -> Option<String> {
+        let [low, high] = self.extremes(criterion, &self.indices()).filter(|_| self.varies(criterion))?;
+        let (first, rest) = criterion.label.split_at(1);
+        let without = self.matching(|measures| measures.value("false_positives") == 0.0);
+        Some(match low.value {
+            0.0 if criterion.measure == self.false_positives().measure => {
+                format!("No false positive was seen with {}", self.names(&without))
+            }
+            0.0 => format!("{}{rest}: from zero to {}", first.to_uppercase(), (criterion.format)(high.value)),
+            lowest => format!(
+                "{}{rest}: the highest is {} times the lowest",
+                first.to_uppercase(),
+                short_number(high.value / lowest)
+            ),
+        })
+    }
+
+    /// The axis of a criterion. It is logarithmic if the values span a wide range.
+    pub(super) fn axis(&self, criterion: Criterion) -> NumberAxis {
+        let axis = if criterion.measure == DETECTION.measure {
+            time_axis(criterion.label)
+        } else {
+            number_axis(criterion.label)
+        };
+        axis.fitted_to(
+            (0..self.all.len()).filter_map(|index| self.estimate(index, criterion)).map(plotted_value),
+        )
+    }
+
+    /// The alternatives that no other beats in both detection time and false positives, the fastest first.
+    pub(super) fn best_trade_offs(&self) -> Vec<usize> {
+        let criteria = [DETECTION, self.false_positives()];
+        let point = |index: usize| match self.all[index].measures.value("stuck_down") {
+            0.0 => criteria
+                .map(|criterion| self.estimate(index, criterion).map_or(f64::NAN, |estimate| estimate.value)),
+            _ => [f64::NAN; 2],
+        };
+        let points: Vec<[f64; 2]> = (0..self.all.len()).map(point).collect();
+        let is_best = pareto_front(&points);
+        let mut best: Vec<usize> = (0..points.len()).filter(|index| is_best[*index]).collect();
+        best.sort_by(|one, other| points[*one][0].total_cmp(&points[*other][0]));
+        best
+    }
+}
+
+/// At most `max` items at even distances, including the first and the last.
+pub(super) fn evenly_spaced<T: Clone>(items: &[T], max: usize) -> Vec<T> {
+    if items.len() <= max {
+        return items.to_vec();
+    }
+    (0..max).map(|number| items[number * (items.len() - 1) / (max - 1)].clone()).collect()
+}

@@ -1,0 +1,136 @@
+//! Tables with a row for each alternative.
+
+use super::{Alternative, Alternatives, BYTES, Criterion, DETECTION, MESSAGES, PER_RUN, evenly_spaced};
+use crate::numbers::{format_number, short_duration, short_number};
+use crate::output::charts::{format_estimate, is_bound, value_or_limit, with_margin};
+use crate::output::setup::few_runs_note;
+use crate::report::{Block, ReportTable, Section};
+use crate::statistics::Estimate;
+
+/// The maximum number of rows below the answer, and in the details.
+const OVERVIEW_ROWS: usize = 12;
+const DETAIL_ROWS: usize = 400;
+
+impl Alternatives<'_> {
+    /// The table below the answer. Of many alternatives it shows the best trade-offs, or else a sample.
+    pub(in crate::output) fn overview(&self) -> Vec<Block> {
+        let best = self.best_trade_offs();
+        let shows_best = self.is_choice && self.all.len() > OVERVIEW_ROWS && best.len() > 2;
+        let shown = evenly_spaced(&if shows_best { best } else { self.indices() }, OVERVIEW_ROWS);
+        let mut notes = Vec::new();
+        if shown.len() < self.all.len() {
+            let why = if shows_best { ": no other was both faster and less often wrong" } else { "" };
+            notes.push(format!("{} of {} {}s are shown{why}.", shown.len(), self.all.len(), self.noun));
+        }
+        if shown.iter().any(|index| self.all[*index].measures.value("false_positives") == 0.0) {
+            notes.push("< is the upper limit (95 %) where no false positive was seen.".to_owned());
+        }
+        let mut blocks = vec![Block::Table(self.main_table(&shown)), Block::Note(notes.join(" "))];
+        blocks.extend(self.all.iter().find_map(|one| few_runs_note(one.measures.replications)));
+        blocks
+    }
+
+    /// All alternatives, with intervals and further measures.
+    pub(in crate::output) fn details(&self) -> Section {
+        let shown = evenly_spaced(&self.indices(), DETAIL_ROWS);
+        let criterion = self.false_positives();
+        let detection = self.table(
+            &shown,
+            &["#crashes\ndetected", "#mean detection time\n(95 % interval)", "#by all\nobservers"],
+            |one| {
+                let (detected, undetected) =
+                    (one.measures.value("detected"), one.measures.value("undetected"));
+                vec![
+                    format!("{}/{}", format_number(detected), format_number(detected + undetected)),
+                    one.cell(DETECTION.measure, |mean| format_estimate(mean, short_duration)),
+                    one.cell("detection_all_s_mean", |mean| short_duration(mean.value)),
+                ]
+            },
+        );
+        let columns = [&heading(criterion), "#calculated", "#false downtime\nper run"];
+        let false_positives = self.table(&shown, &columns, |one| {
+            vec![
+                one.false_positives(criterion, |rate| {
+                    if is_bound(rate) {
+                        value_or_limit(rate, short_number)
+                    } else {
+                        format_estimate(rate, short_number)
+                    }
+                }),
+                one.calculated.map_or("-".to_owned(), short_number),
+                one.cell("false_downtime_s", |total| {
+                    short_duration(total.value / f64::from(one.measures.replications))
+                }),
+            ]
+        });
+        let main = (shown.len() > OVERVIEW_ROWS).then(|| self.main_table(&shown));
+        let tables = main.into_iter().chain([detection, false_positives]);
+        let note = (shown.len() < self.all.len()).then(|| {
+            Block::Note(format!(
+                "{DETAIL_ROWS} of {} {}s are shown; --format csv has all.",
+                self.all.len(),
+                self.noun
+            ))
+        });
+        Section::new(format!("All {}s", self.noun), tables.map(Block::Table).chain(note))
+    }
+
+    fn main_table(&self, shown: &[usize]) -> ReportTable {
+        let criterion = self.false_positives();
+        self.table(
+            shown,
+            &["#detection\ntime, mean", "#p99", &heading(criterion), "#messages\nper s", "#bytes"],
+            |one| {
+                let undetected = one.measures.value("undetected");
+                vec![
+                    match undetected {
+                        0.0 => one.cell(DETECTION.measure, |mean| with_margin(mean, short_duration)),
+                        count => format!("{} undetected", format_number(count)),
+                    },
+                    one.cell("detection_s_p99", |p99| short_duration(p99.value)),
+                    one.false_positives(criterion, |rate| value_or_limit(rate, short_number)),
+                    one.cell(MESSAGES.measure, |rate| (MESSAGES.format)(rate.value)),
+                    one.cell(BYTES.measure, |rate| (BYTES.format)(rate.value)),
+                ]
+            },
+        )
+    }
+
+    /// A table of the labels and these columns, without columns that have no value.
+    fn table(
+        &self,
+        shown: &[usize],
+        columns: &[&str],
+        cells: impl Fn(&Alternative) -> Vec<String>,
+    ) -> ReportTable {
+        let mut columns: Vec<&str> =
+            self.columns.iter().map(String::as_str).chain(columns.iter().copied()).collect();
+        let row = |index: &usize| [self.all[*index].labels.clone(), cells(&self.all[*index])].concat();
+        let mut rows: Vec<Vec<String>> = shown.iter().map(row).collect();
+        for column in (0..columns.len()).rev() {
+            if rows.iter().all(|row| row[column] == "-") {
+                columns.remove(column);
+                rows.iter_mut().for_each(|row| drop(row.remove(column)));
+            }
+        }
+        ReportTable::new(&columns, rows)
+    }
+}
+
+/// The heading of the column of false positives.
+fn heading(criterion: Criterion) -> String {
+    let unit = if criterion.measure == PER_RUN.measure { "run" } else { "node-day" };
+    format!("#false\npositives\nper {unit}")
+}
+
+impl Alternative {
+    fn cell(&self, measure: &str, format: impl Fn(Estimate) -> String) -> String {
+        self.measures.estimate(measure).map_or("-".to_owned(), format)
+    }
+
+    /// The false positives. An alternative without a rate has their number instead.
+    fn false_positives(&self, criterion: Criterion, format: fn(Estimate) -> String) -> String {
+        let per_run = || self.cell(PER_RUN.measure, |count| format!("{} per run", format(count)));
+        self.measures.estimate(criterion.measure).map_or_else(per_run, format)
+    }
+}

@@ -1,0 +1,229 @@
+//! The question that a scenario asks, and its answer in a few sentences.
+
+use super::{RunReport, WRONG_OPINION_CAUSES};
+use crate::engine::rng::RandomStreams;
+use crate::engine::time::Time;
+use crate::engine::traits::FaultEvent;
+use crate::faults::{FaultConfig, plan_all};
+use crate::metrics::RunRecord;
+use crate::numbers::{counted, format_number, how_often, percent, short_duration, short_number};
+use crate::theory::Prediction;
+
+/// What a scenario is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Question {
+    Leader,
+    Partition,
+    Undetected,
+    FalsePositives,
+    Spread,
+    Detection,
+}
+
+impl Question {
+    pub(super) fn text(self) -> &'static str {
+        match self {
+            Question::Leader => "Who leads, and when?",
+            Question::Partition => "Who is declared dead in a partition?",
+            Question::Undetected => "Is every crash detected?",
+            Question::FalsePositives => "How often is a living node declared dead?",
+            Question::Spread => "Who knows of a crash, and when?",
+            Question::Detection => "How soon is a crash detected?",
+        }
+    }
+}
+
+impl RunReport<'_> {
+    /// The question follows from the topology, the faults, and what went wrong most often.
+    pub(super) fn question(&self) -> Question {
+        let properties = self.scenario.topology_properties();
+        let false_positives = self.value("false_positives");
+        let only_partitions_matter =
+            false_positives == 0.0 || self.main_cause().is_some_and(|(cause, _)| cause == "partitions");
+        let spreads = properties.relays_heartbeats
+            || (properties.relays_opinions && self.scenario.cluster().globals == 0);
+        if properties.elects_leader {
+            Question::Leader
+        } else if self.has_only("partition") && only_partitions_matter {
+            Question::Partition
+        } else if self.value("undetected") > false_positives {
+            Question::Undetected
+        } else if 10.0 * false_positives >= self.value("crashes") {
+            Question::FalsePositives
+        } else if spreads && self.spread_sentence().is_some() {
+            Question::Spread
+        } else {
+            Question::Detection
+        }
+    }
+
+    pub(super) fn answer(&self, question: Question) -> String {
+        let (detection, false_positives) = (self.detection_sentence(), Some(self.false_positive_sentence()));
+        let sentences = match question {
+            Question::Leader => vec![self.two_leaders_sentence(), detection, Some(self.elections_sentence())],
+            Question::Partition => vec![Some(self.partition_sentence()), false_positives],
+            Question::FalsePositives => vec![false_positives, detection],
+            Question::Spread => vec![self.spread_sentence(), false_positives],
+            Question::Undetected | Question::Detection => vec![detection, false_positives],
+        };
+        self.stuck_sentence().into_iter().chain(sentences.into_iter().flatten()).collect::<Vec<_>>().join(" ")
+    }
+
+    fn stuck_sentence(&self) -> Option<String> {
+        let nodes = match self.value("stuck_down") / self.runs() {
+            0.0 => return None,
+            1.0 => "One living node stays".to_owned(),
+            nodes => format!("{} living nodes per run stay", short_number(nodes)),
+        };
+        Some(format!("{nodes} marked down most of the time."))
+    }
+
+    fn detection_sentence(&self) -> Option<String> {
+        let (detected, undetected) = (self.value("detected"), self.value("undetected"));
+        let crashes = counted(detected + undetected, "crash");
+        let longest = self.value("detected_s_max");
+        let (mean, max) = (short_duration(self.value("detected_s_mean")), short_duration(longest));
+        // The longest time that was seen is a limit only if theory confirms it.
+        let limit = Prediction::of(self.scenario).latest.number();
+        let limit = limit.filter(|limit| (longest..=1.05 * longest).contains(limit));
+        Some(match (detected, undetected, limit) {
+            (0.0, 0.0, _) => return None,
+            (0.0, ..) => format!("No crash is detected (0 of {}).", format_number(undetected)),
+            (1.0, 0.0, _) => format!("The only crash is detected after {mean}."),
+            (_, 0.0, _) if mean == max => format!("A crash is detected after {mean}."),
+            (_, 0.0, Some(limit)) => {
+                format!(
+                    "A crash is detected after {mean} on average, after {} at most.",
+                    short_duration(limit)
+                )
+            }
+            (_, 0.0, None) => format!("A crash is detected after {mean} on average; the slowest took {max}."),
+            _ => format!(
+                "{} of {crashes} {} never detected. The others are detected after {mean} on average.",
+                format_number(undetected),
+                if undetected == 1.0 { "is" } else { "are" },
+            ),
+        })
+    }
+
+    /// When the first and the last node know of a crash, if these times differ.
+    fn spread_sentence(&self) -> Option<String> {
+        let [first, all] = ["detection_first_s_mean", "detection_all_s_mean"].map(|name| self.value(name));
+        let start = format!("The first node detects a crash after {} on average", short_duration(first));
+        (self.value("undetected") == 0.0 && first < all).then(|| match all.is_finite() {
+            true => format!("{start}, the last one {} later.", short_duration(all - first)),
+            false => format!("{start}. Some crashes never become known to all nodes."),
+        })
+    }
+
+    fn false_positive_sentence(&self) -> String {
+        if self.value("false_positives") == 0.0 {
+            return "No false positives.".to_owned();
+        }
+        let cause = match self.main_cause() {
+            Some((cause, 1.0)) => format!(", because of {cause}"),
+            Some((cause, _)) => format!(", mostly because of {cause}"),
+            None => ", for several reasons".to_owned(),
+        };
+        match (self.summary.estimate("false_positives_per_node_day"), self.value("false_positives_per_run")) {
+            (Some(rate), _) => {
+                format!("A living node is declared dead {} per node{cause}.", how_often(rate.value))
+            }
+            (None, 1.0) => format!("A living node is declared dead once per run{cause}."),
+            (None, times) => {
+                format!("Living nodes are declared dead {} times per run{cause}.", short_number(times))
+            }
+        }
+    }
+
+    /// The cause of more than half of the wrong opinions, and its share. Reports of others only pass them on.
+    fn main_cause(&self) -> Option<(&'static str, f64)> {
+        let all = self.value("wrong_opinions") - self.value("wrong_opinions_relay");
+        let mut shares =
+            WRONG_OPINION_CAUSES[1..].iter().map(|(cause, name)| (*cause, self.value(name) / all));
+        shares.find(|(_, share)| *share > 0.5)
+    }
+
+    fn partition_sentence(&self) -> String {
+        if self.value("wrong_opinions") == 0.0 {
+            return "No observer considers a node dead during a partition.".to_owned();
+        }
+        if self.value("false_positives") == 0.0 {
+            return "Single observers consider living nodes dead, but the cluster does not act.".to_owned();
+        }
+        // When a partition ends, two nodes can mark each other down for a moment even with a quorum.
+        let is_split =
+            self.value("split_brain_s") > 0.1 * self.value("wrong_opinion_s_mean") * self.planned_faults();
+        match is_split {
+            true => format!(
+                "Both sides mark each other down for {}: a split brain.",
+                self.time_per_fault("split_brain_s")
+            ),
+            false => {
+                "One side of the partition marks the other down, with no lasting split brain.".to_owned()
+            }
+        }
+    }
+
+    fn two_leaders_sentence(&self) -> Option<String> {
+        match self.value("two_leaders_s") {
+            0.0 => self.has_only("partition").then(|| "There are never two leaders.".to_owned()),
+            _ => Some(format!("Two nodes lead at once for {}.", self.time_per_fault("two_leaders_s"))),
+        }
+    }
+
+    fn elections_sentence(&self) -> String {
+        let leaderless = match self.value("leaderless_s") {
+            0.0 => "The cluster always has a leader.".to_owned(),
+            _ if self.time_per_fault("leaderless_s")
+                == format!("{} per crash", short_duration(self.value("detection_s_mean"))) =>
+            {
+                "Until then, the cluster has no leader.".to_owned()
+            }
+            _ => format!("The cluster has no leader for {}.", self.time_per_fault("leaderless_s")),
+        };
+        match self.value("unnecessary_elections") {
+            _ if self.has_only("partition") => leaderless,
+            0.0 => format!("{leaderless} No election is unnecessary."),
+            count => format!(
+                "{leaderless} {} of the elections start although the leader is alive.",
+                percent(count / self.value("elections"))
+            ),
+        }
+    }
+
+    /// A total time per partition or crash if nothing else can cause it, and otherwise as a share of all time.
+    pub(super) fn time_per_fault(&self, name: &str) -> String {
+        let (total, crashes) = (self.value(name), self.value("crashes"));
+        if self.has_only("partition")
+            && self.planned_faults() > 0.0
+            && !self.scenario.network.can_lose_messages()
+        {
+            format!("{} per partition", short_duration(total / self.planned_faults()))
+        } else if self.has_only("crash") && crashes > 0.0 && self.value("wrong_opinions") == 0.0 {
+            format!("{} per crash", short_duration(total / crashes))
+        } else {
+            format!("{} of the time", percent(total / self.total(|run| run.counted_s)))
+        }
+    }
+
+    /// Whether there are faults, and all are of this kind.
+    fn has_only(&self, kind: &str) -> bool {
+        let faults = &self.scenario.faults;
+        !faults.is_empty() && faults.iter().map(FaultConfig::kind).all(|other| other == kind)
+    }
+
+    /// The number of faults that begin after the warm-up, in all runs.
+    fn planned_faults(&self) -> f64 {
+        let scenario = self.scenario;
+        let counted = Time::ZERO + scenario.warmup..Time::ZERO + scenario.duration;
+        self.total(|run: &RunRecord| {
+            let streams = RandomStreams::new(scenario.seed, run.replication.into());
+            let events = plan_all(&scenario.faults, &scenario.cluster(), counted.end, streams);
+            events
+                .iter()
+                .filter(|(at, event)| counted.contains(at) && matches!(event, FaultEvent::Begin { .. }))
+                .count() as f64
+        })
+    }
+}

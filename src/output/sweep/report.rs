@@ -1,0 +1,234 @@
+//! What a sweep says: a heat map over two keys, curves over one, or error bars.
+
+use std::collections::BTreeMap;
+
+use super::CellRow;
+use crate::engine::time::Span;
+use crate::output::alternatives::{
+    Alternative, Alternatives, BYTES, Criterion, DETECTION, MainMeasures, evenly_spaced,
+};
+use crate::output::charts::{
+    finite_interval, is_bound, number_axis, plotted_value, round_for_chart, time_axis, value_or_limit,
+};
+use crate::output::setup::{author_notes, list_text};
+use crate::report::chart::{CategoryAxis, Chart, Curve, Drawing, HeatmapCell};
+use crate::report::{Block, Report, Section};
+use crate::runner::Experiment;
+use crate::scenario::Scenario;
+use crate::sweep::SweepAxis;
+
+/// The maximum number of rows and of columns of a heat map.
+const MAX_VALUES: usize = 24;
+const MAX_SETTINGS: u32 = 10_000;
+const MAX_CURVES: usize = 8;
+const MAX_POINTS_PER_CURVE: usize = 200;
+
+/// Collects what the report of a sweep shows, cell by cell.
+pub struct SweepReport {
+    /// Only every n-th cell is kept, so that a huge sweep fits into memory.
+    stride: u32,
+    settings: Vec<Alternative>,
+}
+
+impl SweepReport {
+    /// Begins the report of a sweep with this number of cells.
+    pub fn new(cells: u32) -> SweepReport {
+        SweepReport { stride: cells.div_ceil(MAX_SETTINGS), settings: Vec::new() }
+    }
+
+    /// Adds a cell.
+    pub fn add(&mut self, row: &CellRow) {
+        if row.cell.is_multiple_of(self.stride) {
+            self.settings.push(Alternative {
+                name: String::new(),
+                labels: row.labels.clone(),
+                measures: MainMeasures::of(&row.summary),
+                conditions: row.conditions.clone(),
+                calculated: row.calculated_false_positives,
+            });
+        }
+    }
+
+    /// The report. `scenario` is that of the first cell.
+    pub fn finish(mut self, experiment: &Experiment, scenario: &Scenario, axes: &[SweepAxis]) -> Report {
+        let keys = SweptKey::varied(axes, &self.settings);
+        for (index, setting) in self.settings.iter_mut().enumerate() {
+            setting.name = setting_name(keys.iter(), index).unwrap_or_else(|| scenario.name.clone());
+            setting.labels = keys.iter().map(|key| key.labels[index].clone()).collect();
+        }
+        let columns = keys
+            .iter()
+            .map(|key| format!("{}{}", if key.is_numeric { "#" } else { "" }, key.name.replace('.', ".\n")))
+            .collect();
+        let given = ["network", "faults", "conditions", "case", "cluster", "seed"];
+        let is_choice = !axes.iter().any(|axis| given.iter().any(|table| axis.path.starts_with(table)));
+        let settings = Alternatives {
+            noun: "setting",
+            is_choice,
+            columns,
+            all: self.settings,
+            pairs_differ: &|_, _| false,
+        };
+
+        let chart = |criterion| match (
+            &keys[..],
+            keys.iter().filter(|key| key.is_numeric).max_by_key(|key| key.values.len()),
+        ) {
+            ([down, across], _) => heatmap(&settings, [down, across], criterion),
+            (_, Some(across)) => curves(&settings, &keys, across, criterion),
+            (_, None) => settings.error_bars(criterion),
+        };
+        let charts = [settings.false_positives(), DETECTION, BYTES].into_iter().filter_map(chart);
+        let mut charts = charts.chain(settings.trade_off()).map(Block::Chart);
+        let mut overview = settings.overview();
+        overview.extend(charts.next());
+        let names: Vec<&str> = keys.iter().map(|key| key.name).collect();
+        Report {
+            title: scenario.name.clone(),
+            question: if names.is_empty() {
+                String::new()
+            } else {
+                format!("What is the effect of {}?", list_text(&names))
+            },
+            answer: settings.answer(),
+            setup: match self.stride {
+                1 => settings.setup(),
+                stride => format!(
+                    "{} They are a sample of one cell in {stride}; --format csv has all.",
+                    settings.setup()
+                ),
+            },
+            overview,
+            details: vec![
+                author_notes(scenario, experiment),
+                Section::new("More charts", charts),
+                settings.details(),
+            ],
+            command: experiment.command.clone(),
+            ..Report::default()
+        }
+    }
+}
+
+/// A key with several values.
+struct SweptKey<'a> {
+    /// The last part of its path, or the whole path if the last part would be unclear.
+    name: &'a str,
+    is_numeric: bool,
+    /// Its value in each cell.
+    labels: Vec<String>,
+    /// Its different values, in order.
+    values: Vec<String>,
+}
+
+impl SweptKey<'_> {
+    fn varied<'a>(axes: &'a [SweepAxis], rows: &[Alternative]) -> Vec<SweptKey<'a>> {
+        let last_part = |axis: &'a SweepAxis| axis.path.rsplit('.').next().unwrap_or_default();
+        let (mut keys, mut columns) = (Vec::new(), 0..0);
+        for axis in axes {
+            // A swept table has several columns, which become one label: `phi 8 normal`.
+            columns = columns.end..columns.end + axis.column_count();
+            let label = |row: &Alternative| {
+                row.labels[columns.clone()].join(" ").split_whitespace().collect::<Vec<_>>().join(" ")
+            };
+            let labels: Vec<String> = rows.iter().map(label).collect();
+            let mut seen = std::collections::BTreeSet::new();
+            let mut values: Vec<String> =
+                labels.iter().filter(|label| seen.insert(*label)).cloned().collect();
+            let is_numeric = values.iter().all(|value| number(value).is_finite());
+            if is_numeric {
+                values.sort_by(|one, other| number(one).total_cmp(&number(other)));
+            }
+            let is_clear = axis.path.matches('.').count() == 1
+                && axes.iter().filter(|other| last_part(other) == last_part(axis)).count() == 1;
+            keys.push(SweptKey {
+                name: if is_clear { last_part(axis) } else { &axis.path },
+                is_numeric,
+                labels,
+                values,
+            });
+        }
+        keys.retain(|key| key.values.len() > 1);
+        keys
+    }
+}
+
+/// A label as a number; durations in seconds.
+fn number(label: &str) -> f64 {
+    label.parse::<Span>().map(Span::seconds).or_else(|_| label.parse()).unwrap_or(f64::NAN)
+}
+
+/// The values of some keys in a cell: `interval 5s, timeout 10s`.
+fn setting_name<'a>(keys: impl Iterator<Item = &'a SweptKey<'a>>, index: usize) -> Option<String> {
+    keys.map(|key| format!("{} {}", key.name, key.labels[index]))
+        .reduce(|name, more| format!("{name}, {more}"))
+}
+
+fn heatmap(settings: &Alternatives<'_>, keys: [&SweptKey<'_>; 2], criterion: Criterion) -> Option<Chart> {
+    // Words need more space than numbers, so the key with more words names the rows.
+    let words = |key: &SweptKey<'_>| if key.is_numeric { 0 } else { key.values.len() };
+    let [down, across] = if words(keys[1]) > words(keys[0]) { [keys[1], keys[0]] } else { keys };
+    let [y, x] = [down, across].map(|key| CategoryAxis {
+        label: match key.values.len() {
+            ..=MAX_VALUES => key.name.to_owned(),
+            count => format!("{} ({MAX_VALUES} of {count} values)", key.name),
+        },
+        categories: evenly_spaced(&key.values, MAX_VALUES),
+    });
+    let cell = |index: usize| {
+        let estimate = settings.estimate(index, criterion)?;
+        Some(HeatmapCell {
+            row: y.categories.iter().position(|value| *value == down.labels[index])?,
+            column: x.categories.iter().position(|value| *value == across.labels[index])?,
+            value: round_for_chart(plotted_value(estimate)),
+            text: value_or_limit(estimate, criterion.format),
+            is_bound: is_bound(estimate),
+            tooltip: settings.tooltip(index),
+        })
+    };
+    let cells = (0..settings.all.len()).filter_map(cell).collect();
+    settings.chart(criterion, Drawing::Heatmap { x, y, colour: settings.axis(criterion), cells })
+}
+
+/// A curve over one key for each combination of the other keys.
+fn curves(
+    settings: &Alternatives<'_>,
+    keys: &[SweptKey<'_>],
+    across: &SweptKey<'_>,
+    criterion: Criterion,
+) -> Option<Chart> {
+    let position = |index: &usize| number(&across.labels[*index]);
+    let mut groups: BTreeMap<String, Vec<usize>> = BTreeMap::new();
+    for index in settings.indices() {
+        let name = setting_name(keys.iter().filter(|key| key.name != across.name), index);
+        groups.entry(name.unwrap_or_else(|| "simulated".to_owned())).or_default().push(index);
+    }
+    let mut groups = Vec::from_iter(groups);
+    groups.sort_by_key(|(_, indices)| indices[0]);
+    let curve = |(name, mut indices): (String, Vec<usize>)| {
+        indices.sort_by(|one, other| position(one).total_cmp(&position(other)));
+        let mut curve = Curve { name, ..Curve::default() };
+        for index in evenly_spaced(&indices, MAX_POINTS_PER_CURVE) {
+            let Some(estimate) = settings.estimate(index, criterion) else { continue };
+            let point = [position(&index), round_for_chart(plotted_value(estimate))];
+            if is_bound(estimate) {
+                curve.upper_limits.push(point);
+            } else {
+                curve.points.push(point);
+                curve
+                    .band
+                    .extend(finite_interval(estimate.interval).map(|[low, high]| [point[0], low, high]));
+            }
+        }
+        curve
+    };
+    let curves = evenly_spaced(&groups, MAX_CURVES).into_iter().map(curve).collect();
+    let is_time = across.values.iter().any(|value| value.parse::<f64>().is_err());
+    let x = if is_time { time_axis(across.name) } else { number_axis(across.name) };
+    let x = x.fitted_to(across.values.iter().map(|value| number(value)));
+    let mut y = settings.axis(criterion);
+    if groups.len() > MAX_CURVES {
+        y.label += &format!(" ({MAX_CURVES} of {} curves)", groups.len());
+    }
+    settings.chart(criterion, Drawing::Curves { x, y, curves, vertical_lines: Vec::new() })
+}
