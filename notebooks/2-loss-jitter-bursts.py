@@ -45,7 +45,7 @@ expect(0.95 * 0.05**3 * 86_400, about=10.26)
 
 # %%
 example = hbsim.why("lossy-network")
-print(*example["title"], "", *(f"{event['time_s']:7.3f} s  {event['text']}" for event in example["events"]), "", *example["conclusion"], sep="\n")
+print(example["answer"], "", *(f"{event['time_s']:7.3f} s  {event['text']}" for event in example["events"]), "", *example["explanation"], sep="\n")
 expect(sum("lost" in event["text"] for event in example["events"]), about=3, within=0)
 assert "3.5 s" in str(example)
 

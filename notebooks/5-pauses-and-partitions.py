@@ -50,7 +50,7 @@ expect(rate, about=41, within=2.5)
 # Which timeout is long enough for which pauses?
 
 # %%
-grid = hbsim.sweep("pauses").summary
+grid = hbsim.sweep("pauses").summary.rename(columns={"faults_0_for_mean_s": "mean_s"})
 grid = grid[grid.mean_s.isin([0.5, 1, 2, 4])].sort_values("mean_s", ascending=False)
 grid["pause"] = grid.mean_s.map("pauses of {:g} s".format)
 timeout = alt.X("timeout_s:Q", title="timeout (s)", scale=alt.Scale(domain=[1.5, 22]))
@@ -131,14 +131,13 @@ partition = pd.concat([
 ])
 names = {"false_downtime_s": "false downtime (node-seconds)", "split_brain_s": "split brain (seconds)"}
 downtime = partition.melt(id_vars=["rule", "replications"], value_vars=list(names), var_name="column", value_name="seconds")
-downtime["what"] = downtime.column.map(names)
 downtime["per_run"] = downtime.seconds / downtime.replications
-base = alt.Chart(downtime)
-rows = alt.Y("rule:N", title=None)
-colour = alt.Color("what:N", title=None, legend=alt.Legend(orient="bottom", columns=1))
-bars = base.mark_bar().encode(rows, alt.X("per_run:Q", title="per partition of 60 s", scale=alt.Scale(domain=[0, 310])), colour, alt.YOffset("what:N"))
-labels = base.mark_text(align="left", dx=5, fontSize=13).encode(rows, alt.YOffset("what:N"), x="per_run:Q", text=alt.Text("per_run:Q", format=".0f"))
-titled(bars + labels, "A quorum protects the majority and prevents split brain", "Five nodes, divided into three and two; mean of 40 partitions", height=150, width=420)
+charts = []
+for column, finding in zip(names, ["A quorum protects the majority", "and prevents split brain"]):
+    base = alt.Chart(downtime[downtime.column == column]).encode(alt.Y("rule:N", title=None), alt.X("per_run:Q", title=names[column]))
+    labels = base.mark_text(align="left", dx=5, fontSize=13).encode(text=alt.Text("per_run:Q", format=".0f"))
+    charts.append(titled(base.mark_bar(color=SIMULATED) + labels, finding, "Mean of 40 partitions of 60 s", height=90, width=240))
+alt.hconcat(*charts)
 
 # %%
 by = downtime.set_index(["rule", "column"]).per_run

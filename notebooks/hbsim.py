@@ -65,7 +65,7 @@ class Results:
         if table.startswith("_"):
             raise AttributeError(table)
         if table not in self._tables:
-            self._tables[table] = tidy(pd.read_csv(self.file(f"{table}.csv")))
+            self._tables[table] = pd.read_csv(self.file(f"{table}.csv"))
         return self._tables[table].copy()
 
     def value(self, column):
@@ -139,34 +139,6 @@ def about():
         print("Results are read from results/lessons. To change values you need hbsim; see README.md.")
 
 
-def seconds(duration):
-    """A duration in seconds.
-
-    >>> seconds("250ms"), seconds("1.5s"), seconds("2m"), seconds("1h")
-    (0.25, 1.5, 120.0, 3600.0)
-    """
-    units = {"us": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0, "h": 3600.0}
-    number, unit = re.fullmatch(r"([\d.]+)(us|ms|s|m|h)", duration).groups()
-    return float(number) * units[unit]
-
-
-def tidy(table):
-    """Shortens column names to the last part of a key, and converts durations to seconds.
-
-    >>> tidy(pd.DataFrame({"detector.timeout": ["500ms", "3s"], "network.loss": [0.1, 0.2]}))
-       timeout_s  loss
-    0        0.5   0.1
-    1        3.0   0.2
-    """
-    for column in [column for column in table.columns if "." in column]:
-        name = column.rsplit(".", 1)[1]
-        if table[column].map(lambda value: bool(re.fullmatch(r"[\d.]+(us|ms|s|m|h)", str(value)))).all():
-            table[column] = table[column].map(seconds)
-            name += "_s"
-        table = table.rename(columns={column: name})
-    return table
-
-
 def options(changes, nodes=None, replications=None):
     """The command-line options for these changes.
 
@@ -226,6 +198,8 @@ def results(subcommand, scenarios, arguments, stdout=None):
     """The results of a command, simulated or stored. `stdout` names the file for its standard output, if that is the result."""
     words = [subcommand, *scenarios, *arguments]
     name = folder_name(words)
+    if subcommand in ("run", "sweep", "compare"):
+        words.append("--all-columns")
     if not command():
         if not (STORED / name).is_dir():
             raise ResultMissing(MISSING.format(command="hbsim " + shlex.join(words)))

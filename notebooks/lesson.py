@@ -90,7 +90,9 @@ def curves(table, x, column, series, y_axis, rare=False):
     colour = alt.Color(f"{series}:N", sort=order, title=None)
     dash = alt.StrokeDash(f"{series}:N", sort=order, legend=None)
     base = alt.Chart(table)
-    lines = base.mark_line(opacity=0.6).encode(x, alt.Y(f"{y}:Q", **y_axis), colour, dash)
+    # A line through upper limits would show a trend that was not measured.
+    measured = base.transform_filter(alt.datum.kind == SEEN) if rare else base
+    lines = measured.mark_line(opacity=0.6).encode(x, alt.Y(f"{y}:Q", **y_axis), colour, dash)
     bars = base.mark_rule().encode(x, alt.Y(f"{low}:Q"), alt.Y2(f"{high}:Q"), colour)
     points = base.mark_point().encode(x, alt.Y(f"{y}:Q"), colour)
     if rare:

@@ -18,6 +18,7 @@ use super::trace::TraceArguments;
 use super::tune::TuneArguments;
 use crate::config::{Document, InputFile, InputFiles, closest_match, printable};
 use crate::engine::time::Span;
+use crate::output::write_csv;
 use crate::report::{Report, to_text};
 use crate::runner::{Experiment, Plan, PrecisionGoal, ScenarioText, Shard, available_memory};
 use crate::scenario::Scenario;
@@ -147,6 +148,9 @@ pub(super) struct OutputOptions {
     /// Print all details, not only the answer and the main figures
     #[arg(long)]
     pub(super) all: bool,
+    /// Write all measures and their 95 % intervals to CSV tables, not only the main ones
+    #[arg(long)]
+    pub(super) all_columns: bool,
     /// Write the result tables to this folder
     #[arg(long, value_name = "DIR")]
     pub(super) out: Option<PathBuf>,
@@ -173,7 +177,7 @@ impl OutputOptions {
                 print(to_text(report, false) + "More with --all, charts with --report FILE.html.\n")
             }
             OutputFormat::Json => Ok(report.data.write_json(stdout())?),
-            OutputFormat::Csv => Ok(report.data.write_csv(stdout())?),
+            OutputFormat::Csv => Ok(write_csv(&report.data, self.all_columns, stdout())?),
         }
     }
 }

@@ -8,7 +8,7 @@ use super::execution::Execution;
 use crate::config::printable;
 use crate::metrics::RunRecord;
 use crate::output::{ComparedScenario, Summary, comparison_report, differences_table, write_comparison};
-use crate::report::{DataTable, Report};
+use crate::report::Report;
 use crate::runner::{CellResult, Experiment, Plan, ScenarioText};
 use crate::scenario::Scenario;
 
@@ -24,15 +24,12 @@ pub(super) fn compare(arguments: &CompareArguments) -> Result<(), CliError> {
     let compared = inputs.simulate(&mut execution)?;
     print_notes(arguments, &compared);
     if let Some(folder) = execution.folder() {
-        write_comparison(folder, &compared)?;
+        write_comparison(folder, &compared, output.all_columns)?;
         execution.finish_folder([("digests", digests(&compared))])?;
     }
     let data = match arguments.differences {
         true => differences_table(&compared),
-        false => DataTable {
-            columns: Summary::columns(),
-            rows: compared.iter().map(|one| one.summary.cells()).collect(),
-        },
+        false => Summary::table(compared.iter().map(|one| &one.summary)),
     };
     let report = Report { data, ..comparison_report(&compared, execution.experiment.command.clone()) };
     let reported = execution.write_report(|_| Ok(report.clone()));

@@ -5,7 +5,8 @@ use clap::{Args, ValueEnum};
 use super::arguments::OutputFormat;
 use super::error::{CliError, print, stdout};
 use crate::config::Document;
-use crate::output::{SystemPrediction, prediction_rows, predictions_table, write_rows_csv, write_rows_json};
+use crate::output::{SystemPrediction, prediction_rows, predictions_table};
+use crate::report::DataTable;
 use crate::report::push_wrapped;
 use crate::scenario::Scenario;
 use crate::scenario::built_in::{BuiltIn, CONDITIONS, EXAMPLES, SWEEPS, SYSTEMS};
@@ -120,9 +121,10 @@ fn print_table(
         return print(page());
     }
     let (columns, rows) = rows();
+    let table = DataTable { columns, rows };
     match format {
-        OutputFormat::Json => write_rows_json(&columns, rows, stdout())?,
-        OutputFormat::Csv | OutputFormat::Table => write_rows_csv(&columns, rows, stdout())?,
+        OutputFormat::Json => table.write_json(stdout())?,
+        OutputFormat::Csv | OutputFormat::Table => table.write_csv(stdout())?,
     }
     Ok(())
 }

@@ -2,15 +2,16 @@
 
 use std::io;
 
-use super::arguments::{OutputFormat, RunArguments};
+use super::arguments::{OutputFormat, OutputOptions, RunArguments};
 use super::error::{CliError, print_to_stderr};
 use super::execution::Execution;
 use crate::engine::outcome::run_outcome::MAX_PAIRS;
 use crate::metrics::RunRecord;
 use crate::output::{
-    ChartData, RunFiles, RunReport, Summary, Timeline, check_expectation, write_scenario, write_summaries_csv,
+    ChartData, RunFiles, RunReport, Summary, Timeline, check_expectation, write_csv, write_runs_csv,
+    write_scenario,
 };
-use crate::report::{DataTable, Report};
+use crate::report::Report;
 use crate::runner::{CellResult, Plan};
 use crate::scenario::Scenario;
 
@@ -29,7 +30,7 @@ pub(super) fn run(arguments: &RunArguments) -> Result<(), CliError> {
         None,
     )?;
     let results = RunResults::simulate(&mut execution, scenario)?;
-    results.finish_folder(&mut execution, output.quiet)?;
+    results.finish_folder(&mut execution, output)?;
     let report = results.report(&execution, output.all || output.report.is_some())?;
     let reported = execution.write_report(|_| Ok(report.clone()));
     // The result is printed even if the report could not be written.
@@ -79,7 +80,8 @@ impl RunResults {
         Ok(RunResults { scenario, records, summary, chart_data, left_out })
     }
 
-    fn finish_folder(&self, execution: &mut Execution<'_>, quiet: bool) -> Result<(), CliError> {
+    fn finish_folder(&self, execution: &mut Execution<'_>, output: &OutputOptions) -> Result<(), CliError> {
+        let OutputOptions { quiet, all_columns, .. } = *output;
         let Some(folder) = execution.folder() else { return Ok(()) };
         let [wrong_opinions, pairs] = self.left_out;
         if wrong_opinions > 0 && !quiet {
@@ -93,7 +95,8 @@ impl RunResults {
                  to {MAX_PAIRS} pairs per run"
             ));
         }
-        write_summaries_csv(std::slice::from_ref(&self.summary), folder.file("summary.csv")?)?;
+        write_csv(&Summary::table([&self.summary]), all_columns, folder.file("summary.csv")?)?;
+        write_runs_csv(&self.scenario, &self.records, all_columns, folder.file("runs.csv")?)?;
         let text = self.scenario.to_resolved_toml().map_err(io::Error::other)?;
         write_scenario(folder, "scenario.toml", &text, &self.scenario.files)?;
         execution.finish_folder([
@@ -113,7 +116,7 @@ impl RunResults {
             true => Timeline::simulate(scenario, records, &execution.control)?,
             false => None,
         };
-        let data = DataTable { columns: Summary::columns(), rows: vec![summary.cells()] };
+        let data = Summary::table([summary]);
         Ok(Report { data, ..run.report(timeline.as_ref(), with_details) })
     }
 

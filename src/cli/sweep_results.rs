@@ -1,12 +1,12 @@
 //! The results of a sweep: its report and its files. They are made from the finished runs, cell by cell.
 
 use super::arguments::{OutputFormat, OutputOptions};
-use super::error::{CliError, print_to_stderr};
+use super::error::{CliError, print_to_stderr, stdout};
 use super::execution::Execution;
 use crate::engine::digest::Digest;
 use crate::numbers::counted;
-use crate::output::{CellColumns, CellRow, SweepReport, write_scenario};
-use crate::report::{DataTable, Report};
+use crate::output::{CellColumns, CellRow, CsvColumns, SweepReport, write_scenario};
+use crate::report::{DataWriter, Report};
 use crate::runner::{Experiment, Plan, PrecisionGoal};
 
 /// What to show, and where.
@@ -29,15 +29,23 @@ struct SweepTotals {
 impl SweepResults<'_> {
     /// Writes all files and prints the results.
     pub(super) fn write(&self, execution: &mut Execution<'_>) -> Result<(), CliError> {
-        let columns = CellColumns::new(self.plan.columns());
-        let mut data = DataTable { columns: columns.names(), rows: Vec::new() };
-        let (report, totals) = summarise_cells(self.plan, execution, |row| {
-            data.rows.push(columns.cells(row));
-            Ok(())
-        })?;
+        let (plan, keys) = (self.plan, self.plan.columns());
+        let columns = CellColumns::new(&keys, (0..plan.cells()).map(|cell| plan.labels(cell)));
+        let mut csv = CsvColumns::new(columns.names(), self.output.all_columns);
+        keys.iter().for_each(|key| csv.include(key));
+        let (report, totals) = summarise_cells(plan, execution, |row| csv.inspect(&columns.cells(row)))?;
         if let Some(folder) = execution.folder() {
-            data.write_csv(folder.file("summary.csv")?)?;
+            let writer = csv.writer(folder.file("summary.csv")?)?;
+            self.write_cells(execution, &columns, writer)?;
         }
+        // The runs can only be read until the folder is finished.
+        let printed = match self.output.format {
+            OutputFormat::Table => self.output.print(&report),
+            OutputFormat::Csv => self.write_cells(execution, &columns, csv.writer(stdout())?),
+            OutputFormat::Json => {
+                self.write_cells(execution, &columns, DataWriter::json(columns.names(), stdout())?)
+            }
+        };
         self.finish_folder(execution, &totals)?;
         let reported = execution.write_report(|_| Ok(report.clone()));
         if self.output.format != OutputFormat::Table && !self.output.quiet {
@@ -46,8 +54,24 @@ impl SweepResults<'_> {
                 print_to_stderr("warning: 95 % intervals are unreliable with fewer than 10 replications");
             }
         }
-        // The results are printed even if the report could not be written.
-        reported.and(self.output.print(&Report { data, ..report }))
+        reported.and(printed)
+    }
+
+    /// Writes a row for each cell. The cells are summarised again, because all rows may not fit into memory.
+    fn write_cells(
+        &self,
+        execution: &mut Execution<'_>,
+        columns: &CellColumns,
+        mut writer: DataWriter<'_>,
+    ) -> Result<(), CliError> {
+        for cell in 0..self.plan.cells() {
+            let result = execution.result(self.plan, cell)?;
+            if !result.records.is_empty() {
+                let row = CellRow::of(cell, self.plan.labels(cell), &result.scenario, &result.records);
+                writer.add(&columns.cells(&row))?;
+            }
+        }
+        Ok(writer.finish()?)
     }
 
     fn finish_folder(&self, execution: &mut Execution<'_>, totals: &SweepTotals) -> Result<(), CliError> {
@@ -67,14 +91,14 @@ impl SweepResults<'_> {
 
 /// The report of a finished sweep.
 pub(super) fn report(plan: &Plan, execution: &mut Execution<'_>) -> Result<Report, CliError> {
-    Ok(summarise_cells(plan, execution, |_| Ok(()))?.0)
+    Ok(summarise_cells(plan, execution, |_| ())?.0)
 }
 
 /// Summarises the runs of each cell, in order.
 fn summarise_cells(
     plan: &Plan,
     execution: &mut Execution<'_>,
-    mut handle_row: impl FnMut(&CellRow) -> std::io::Result<()>,
+    mut handle_row: impl FnMut(&CellRow),
 ) -> Result<(Report, SweepTotals), CliError> {
     let mut report = SweepReport::new(plan.cells());
     let (mut totals, precision) = (SweepTotals::default(), execution.precision()?);
@@ -97,7 +121,7 @@ fn summarise_cells(
         *of_group = runs.max(*of_group);
         totals.few_runs |= runs < 10;
         report.add(&row);
-        handle_row(&row)?;
+        handle_row(&row);
     }
     totals.simulations = simulations.iter().sum();
     execution.report_budget(totals.runs, planned, "runs")?;

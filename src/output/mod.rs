@@ -31,8 +31,7 @@ pub use predictions::{SystemPrediction, predicted_detection, prediction_rows, pr
 pub use run::RunReport;
 pub use run::chart_data::ChartData;
 pub use run::files::RunFiles;
-pub use summary::{Summary, write_rows_csv, write_summaries_csv};
-pub use summary::{write_rows_json, write_summaries_json};
+pub use summary::{CsvColumns, Summary, write_csv, write_runs_csv};
 pub use sweep::{CellColumns, CellRow, SweepReport, align_columns};
 pub use timeline::Timeline;
 pub use trace::Trace;

@@ -1,12 +1,11 @@
 //! The rows of `summary.csv` and `runs.csv`.
 
-use std::borrow::Borrow;
 use std::io;
 
 use super::numbers::precise_number;
 use crate::engine::digest::Digest;
 use crate::metrics::{METRICS, RunRecord, find_estimate, summarise};
-use crate::report::DataTable;
+use crate::report::{DataTable, DataWriter};
 use crate::scenario::Scenario;
 use crate::statistics::{Estimate, Interval};
 use crate::theory::wrong_opinions_per_pair_day;
@@ -52,6 +51,11 @@ impl Summary {
         }
     }
 
+    /// A table with all columns and a row for each summary.
+    pub fn table<'a>(summaries: impl IntoIterator<Item = &'a Summary>) -> DataTable {
+        DataTable { columns: Summary::columns(), rows: summaries.into_iter().map(Summary::cells).collect() }
+    }
+
     /// The names of the columns of `summary.csv`.
     pub fn columns() -> Vec<String> {
         let mut columns = vec!["scenario".to_owned(), "seed".to_owned(), "replications".to_owned()];
@@ -86,7 +90,7 @@ impl Summary {
 }
 
 /// The names of the columns of `runs.csv`.
-pub(super) fn run_columns() -> Vec<String> {
+fn run_columns() -> Vec<String> {
     let mut columns = vec!["scenario".to_owned(), "seed".to_owned(), "replication".to_owned()];
     columns.extend(METRICS.iter().map(|metric| metric.name.to_owned()));
     columns.push("digest".to_owned());
@@ -94,7 +98,7 @@ pub(super) fn run_columns() -> Vec<String> {
 }
 
 /// The row of one run in `runs.csv`.
-pub(super) fn run_cells(scenario: &Scenario, record: &RunRecord) -> Vec<String> {
+fn run_cells(scenario: &Scenario, record: &RunRecord) -> Vec<String> {
     let mut cells = vec![scenario.name.clone(), scenario.seed.to_string(), record.replication.to_string()];
     cells.extend(summarise(std::slice::from_ref(record)).into_iter().map(value_cell));
     cells.push(record.digest.to_string());
@@ -102,33 +106,104 @@ pub(super) fn run_cells(scenario: &Scenario, record: &RunRecord) -> Vec<String> 
 }
 
 fn value_cell(estimate: Option<Estimate>) -> String {
-    estimate.map_or(String::new(), |estimate| precise_number(estimate.value))
+    match estimate {
+        Some(estimate) if estimate.value == f64::INFINITY => "inf".to_owned(),
+        Some(estimate) => precise_number(estimate.value),
+        None => String::new(),
+    }
 }
 
-/// Writes summaries as CSV.
-pub fn write_summaries_csv(summaries: &[impl Borrow<Summary>], to: impl io::Write) -> io::Result<()> {
-    write_rows_csv(&Summary::columns(), summaries.iter().map(|summary| summary.borrow().cells()), to)
+/// The columns of a summary that are written without `--all-columns`.
+const MAIN_COLUMNS: [&str; 11] = [
+    "scenario",
+    "replications",
+    "crashes",
+    "undetected",
+    "detection_s_mean",
+    "detection_s_p99",
+    "false_positives",
+    "false_positives_per_node_day",
+    "false_positives_per_node_day_high",
+    "messages_per_s",
+    "bytes_per_s",
+];
+
+/// Columns that are added if a count is not zero, with this count. The main columns alone would mislead then.
+const CONDITIONAL_COLUMNS: [(&str, &str); 2] =
+    [("detected_s_mean", "undetected"), ("stuck_down", "stuck_down")];
+
+/// Chooses the columns of a CSV table of measures. It must see all rows first, because it omits empty columns.
+pub struct CsvColumns {
+    names: Vec<String>,
+    is_wanted: Vec<bool>,
+    has_value: Vec<bool>,
 }
 
-/// Writes rows as CSV.
-pub fn write_rows_csv(
-    columns: &[String],
-    rows: impl IntoIterator<Item = Vec<String>>,
+impl CsvColumns {
+    /// Chooses all of these columns, or only the main measures and the columns that name a row.
+    pub fn new(names: Vec<String>, all_columns: bool) -> CsvColumns {
+        let of_summary = Summary::columns();
+        let is_wanted = |name: &String| {
+            all_columns || MAIN_COLUMNS.contains(&name.as_str()) || !of_summary.contains(name)
+        };
+        CsvColumns {
+            is_wanted: names.iter().map(is_wanted).collect(),
+            has_value: vec![false; names.len()],
+            names,
+        }
+    }
+
+    /// Also chooses this column, if it exists.
+    pub fn include(&mut self, name: &str) {
+        if let Some(position) = self.position(name) {
+            self.is_wanted[position] = true;
+        }
+    }
+
+    fn position(&self, name: &str) -> Option<usize> {
+        self.names.iter().position(|candidate| candidate == name)
+    }
+
+    /// Notes which columns a row needs.
+    pub fn inspect(&mut self, row: &[String]) {
+        for (has_value, cell) in self.has_value.iter_mut().zip(row) {
+            *has_value |= !cell.is_empty();
+        }
+        for (column, count) in CONDITIONAL_COLUMNS {
+            if self.position(count).is_some_and(|position| row[position] != "0") {
+                self.include(column);
+            }
+        }
+    }
+
+    /// Begins a table with the chosen columns.
+    pub fn writer<'a>(&self, to: impl io::Write + 'a) -> io::Result<DataWriter<'a>> {
+        let kept =
+            self.is_wanted.iter().zip(&self.has_value).map(|(is_wanted, has_value)| *is_wanted && *has_value);
+        DataWriter::csv(&self.names, kept.collect(), to)
+    }
+}
+
+/// Writes a table as CSV. Of a table of summaries, only the main columns are written unless `all_columns` is set.
+pub fn write_csv(table: &DataTable, all_columns: bool, to: impl io::Write) -> io::Result<()> {
+    if table.columns != Summary::columns() {
+        return table.write_csv(to);
+    }
+    let mut columns = CsvColumns::new(Summary::columns(), all_columns);
+    table.rows.iter().for_each(|row| columns.inspect(row));
+    columns.writer(to)?.write_all(&table.rows)
+}
+
+/// Writes `runs.csv`.
+pub fn write_runs_csv(
+    scenario: &Scenario,
+    records: &[RunRecord],
+    all_columns: bool,
     to: impl io::Write,
 ) -> io::Result<()> {
-    DataTable { columns: columns.to_vec(), rows: rows.into_iter().collect() }.write_csv(to)
-}
-
-/// Writes summaries as JSON.
-pub fn write_summaries_json(summaries: &[impl Borrow<Summary>], to: impl io::Write) -> io::Result<()> {
-    write_rows_json(&Summary::columns(), summaries.iter().map(|summary| summary.borrow().cells()), to)
-}
-
-/// Writes rows as JSON.
-pub fn write_rows_json(
-    columns: &[String],
-    rows: impl IntoIterator<Item = Vec<String>>,
-    to: impl io::Write,
-) -> io::Result<()> {
-    DataTable { columns: columns.to_vec(), rows: rows.into_iter().collect() }.write_json(to)
+    let rows = || records.iter().map(|record| run_cells(scenario, record));
+    let mut columns = CsvColumns::new(run_columns(), all_columns);
+    columns.include("wrong_opinions"); // Shows the runs that `hbsim why` can explain.
+    rows().for_each(|row| columns.inspect(&row));
+    columns.writer(to)?.write_all(rows())
 }

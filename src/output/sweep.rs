@@ -8,6 +8,8 @@ use std::fmt::Write as _;
 
 use super::summary::Summary;
 use crate::metrics::RunRecord;
+use crate::numbers::exact_seconds;
+use crate::report::column_name;
 use crate::scenario::Scenario;
 
 /// The results of a cell.
@@ -41,38 +43,66 @@ impl CellRow {
     }
 }
 
-/// The columns of the table of cells.
+/// The columns of the table of cells: the swept keys, then the summary.
 pub struct CellColumns {
-    swept: Vec<String>,
-    /// For each swept key, whether it needs a column. `seed`, for example, is a column of every summary.
-    is_extra: Vec<bool>,
+    swept: Vec<SweptColumn>,
+}
+
+struct SweptColumn {
+    name: String,
+    /// The position of its key.
+    key: usize,
+    /// Whether it has durations as numbers of seconds, instead of values as they were written.
+    in_seconds: bool,
 }
 
 impl CellColumns {
-    /// The columns for a sweep over these keys.
-    pub fn new(swept: Vec<String>) -> CellColumns {
-        let summary_columns = Summary::columns();
-        let is_extra = swept.iter().map(|key| !summary_columns.contains(key)).collect();
-        CellColumns { swept, is_extra }
+    /// The columns for a sweep over `keys`. `labels` has their values in each cell.
+    pub fn new(keys: &[String], labels: impl Iterator<Item = Vec<String>>) -> CellColumns {
+        let mut has_duration = vec![false; keys.len()];
+        for (key, label) in labels.flat_map(|labels| labels.into_iter().enumerate()) {
+            has_duration[key] |= seconds(&label).is_some();
+        }
+        let of_summary = Summary::columns();
+        let mut swept = Vec::new();
+        // A summary already has `seed` and `replications`.
+        for (key, path) in keys.iter().enumerate().filter(|(_, path)| !of_summary.contains(path)) {
+            let is_unique = keys.iter().filter(|other| short_name(other) == short_name(path)).count() == 1;
+            let name = column_name(if is_unique { short_name(path) } else { path });
+            swept.push(SweptColumn { name: name.clone(), key, in_seconds: false });
+            if has_duration[key] {
+                swept.push(SweptColumn { name: name + "_s", key, in_seconds: true });
+            }
+        }
+        CellColumns { swept }
     }
 
     /// The names of the columns.
     pub fn names(&self) -> Vec<String> {
-        let extra =
-            self.swept.iter().zip(&self.is_extra).filter(|(_, extra)| **extra).map(|(key, _)| key.clone());
-        std::iter::once("cell".to_owned()).chain(extra).chain(Summary::columns()).collect()
+        self.swept.iter().map(|column| column.name.clone()).chain(Summary::columns()).collect()
     }
 
     /// The cells of a row.
     pub fn cells(&self, row: &CellRow) -> Vec<String> {
-        let extra = row
-            .labels
-            .iter()
-            .zip(&self.is_extra)
-            .filter(|(_, extra)| **extra)
-            .map(|(label, _)| label.clone());
-        std::iter::once(row.cell.to_string()).chain(extra).chain(row.summary.cells()).collect()
+        let swept = self.swept.iter().map(|column| match column.in_seconds {
+            true => seconds(&row.labels[column.key]).unwrap_or_default(),
+            false => row.labels[column.key].clone(),
+        });
+        swept.chain(row.summary.cells()).collect()
     }
+}
+
+/// A key without its table, where it is clear without it: `timeout` for `detector.timeout`.
+fn short_name(path: &str) -> &str {
+    match path.split_once('.') {
+        Some(("cluster" | "topology" | "detector" | "verdict" | "network", key)) if key != "kind" => key,
+        _ => path,
+    }
+}
+
+/// The number of seconds, if the label is a duration with a unit.
+fn seconds(label: &str) -> Option<String> {
+    label.parse().ok().filter(|_| label.ends_with(char::is_alphabetic)).map(exact_seconds)
 }
 
 /// Aligns the cells of a table to the right.

@@ -10,7 +10,7 @@ mod tests;
 mod text;
 mod text_chart;
 
-pub use data::{DataTable, serialize_precisely};
+pub use data::{DataTable, DataWriter, column_name, serialize_precisely};
 pub use html::to_html;
 pub use text::{WIDTH, push_wrapped, to_text, wrap_text};
 

@@ -35,7 +35,7 @@ at = { between = ["30s", "3m"] }
 fn results(folder: &Path, name: &str, options: &[&str]) -> BTreeMap<String, Vec<u8>> {
     let (file, out) = (folder.join("lossy.toml"), folder.join(name));
     fs::write(&file, LOSSY).expect("the scenario can be written");
-    let run = ["run", utf8(&file), "--quiet", "--traffic", "--out", utf8(&out)];
+    let run = ["run", utf8(&file), "--quiet", "--all-columns", "--traffic", "--out", utf8(&out)];
     let report = hbsim_ok(&[&run[..], options].concat()).stdout;
     let mut files = BTreeMap::from([("report".to_owned(), report.into_bytes())]);
     for entry in fs::read_dir(&out).expect("the folder can be read") {

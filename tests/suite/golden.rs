@@ -81,7 +81,16 @@ fn built_in_scenarios_give_the_stored_results_and_reports_of_80_columns() {
     for name in scenarios() {
         let file = format!("scenarios/{name}.toml");
         let results = folder.join(&name);
-        let arguments = ["run", &file, "--replications", REPLICATIONS, "--quiet", "--out", utf8(&results)];
+        let arguments = [
+            "run",
+            &file,
+            "--replications",
+            REPLICATIONS,
+            "--quiet",
+            "--all-columns",
+            "--out",
+            utf8(&results),
+        ];
         let output = hbsim(&arguments);
         // With so few replications, an [[expect]] may not be met.
         assert!(matches!(output.code, Some(0 | 1)), "{name}: {:?} {}", output.code, output.stderr);
@@ -118,10 +127,7 @@ fn stored_lines(results: &Path) -> String {
     let in_full = STORED_IN_FULL.contains(&row.text("scenario"));
     let columns =
         summary.columns.iter().filter(|column| in_full || STORED_COLUMNS.contains(&column.as_str()));
-    columns
-        .filter(|column| !row.text(column).is_empty())
-        .map(|column| format!("{column} = {}\n", row.text(column)))
-        .collect()
+    columns.map(|column| format!("{column} = {}\n", row.text(column))).collect()
 }
 
 #[test]

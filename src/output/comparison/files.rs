@@ -5,11 +5,15 @@ use std::io;
 use super::ComparedScenario;
 use super::rows::differences_table;
 use crate::files::ResultsFolder;
-use crate::output::summary::{Summary, write_summaries_csv};
+use crate::output::summary::{Summary, write_csv};
 
 /// Writes the measures and the differences.
-pub fn write_comparison(folder: &ResultsFolder, compared: &[ComparedScenario]) -> io::Result<()> {
-    let summaries: Vec<&Summary> = compared.iter().map(|one| &one.summary).collect();
-    write_summaries_csv(&summaries, folder.file("summary.csv")?)?;
+pub fn write_comparison(
+    folder: &ResultsFolder,
+    compared: &[ComparedScenario],
+    all_columns: bool,
+) -> io::Result<()> {
+    let summaries = Summary::table(compared.iter().map(|one| &one.summary));
+    write_csv(&summaries, all_columns, folder.file("summary.csv")?)?;
     differences_table(compared).write_csv(folder.file("differences.csv")?)
 }

@@ -8,14 +8,12 @@ use crate::engine::time::Time;
 use crate::files::{ResultFile, ResultsFolder};
 use crate::metrics::{DetectedBy, RunRecord};
 use crate::output::numbers::{exact_seconds, precise_number};
-use crate::output::summary::{run_cells, run_columns};
 use crate::runner::RunSink;
 use crate::scenario::Scenario;
 
 /// The CSV files with the details of each run.
 pub struct RunFiles<'a> {
     scenario: &'a Scenario,
-    runs: CsvTable,
     detections: CsvTable,
     wrong_opinions: CsvTable,
     pairs: CsvTable,
@@ -75,7 +73,6 @@ impl<'a> RunFiles<'a> {
         traffic.extend(scenario.topology.message_kinds().iter().map(|kind| format!("{kind}_sent")));
         Ok(RunFiles {
             scenario,
-            runs: table(folder, "runs.csv", &run_columns())?,
             detections: table(folder, "detections.csv", &detections)?,
             wrong_opinions: table(folder, "wrong_opinions.csv", &wrong_opinions)?,
             pairs: table(folder, "pairs.csv", &PAIR_COLUMNS)?,
@@ -88,7 +85,7 @@ impl<'a> RunFiles<'a> {
 
     /// Writes buffered rows.
     pub fn finish(self) -> io::Result<()> {
-        let tables = [self.runs, self.detections, self.wrong_opinions, self.pairs, self.messages];
+        let tables = [self.detections, self.wrong_opinions, self.pairs, self.messages];
         tables.into_iter().chain(self.traffic).try_for_each(|mut table| table.flush())
     }
 }
@@ -96,7 +93,6 @@ impl<'a> RunFiles<'a> {
 impl RunSink for RunFiles<'_> {
     fn add(&mut self, record: &RunRecord) -> io::Result<()> {
         let (scenario, replication) = (self.scenario, record.replication.to_string());
-        self.runs.write_record(run_cells(scenario, record))?;
         for crash in &record.outcome.crashes {
             for class in DetectedBy::ALL {
                 self.detections.write_record(detection_cells(scenario, &replication, crash, class))?;

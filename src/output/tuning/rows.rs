@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 
 use crate::numbers::precise_number;
-use crate::output::write_rows_json;
+use crate::report::DataWriter;
 use crate::statistics::Interval;
 use crate::tuning::{FalsePositivesGoal, GoalResult, GoalStatus, Goals, Trial, TuningResult};
 
@@ -100,5 +100,5 @@ fn write_selected_csv(
 /// Writes the front as an array of objects.
 pub fn write_front_json(found: &TuningResult, goals: &Goals, to: impl Write) -> io::Result<()> {
     let rows = front_with_chosen(found).into_iter().map(|position| cells(found, position));
-    write_rows_json(&columns(found, goals), rows, to)
+    DataWriter::json(columns(found, goals), to)?.write_all(rows)
 }

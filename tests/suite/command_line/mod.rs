@@ -2,6 +2,7 @@
 
 mod compare;
 mod conditions;
+mod csv_columns;
 mod exit_codes;
 mod explain;
 mod other_commands;

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use hbsim::output::{Summary, write_summaries_csv};
+use hbsim::output::{Summary, write_csv};
 use hbsim::runner::{CellResult, Journal, Plan};
 
 use crate::program::{ProgramOutput, hbsim, hbsim_ok, scratch, utf8};
@@ -66,7 +66,7 @@ fn the_stored_records_are_enough_to_compute_the_summary() {
     let folder = scratch("output-records");
     for (name, set) in [("measured-network", "network.loss=0.1"), ("isolated-leader", "seed=9")] {
         let out = folder.join(name);
-        hbsim_ok(&["run", name, "--set", set, "--replications", "3", "--quiet", "--out", utf8(&out)]);
+        hbsim_ok(&["run", name, "--set", set, "--replications", "3", "--all-columns", "--out", utf8(&out)]);
         let summary = read(&out.join("summary.csv"));
         let journal = Journal::read(&out.join("records.part")).expect("the records");
         let (experiment, _, mut journal) = journal.expect("a header");
@@ -74,7 +74,7 @@ fn the_stored_records_are_enough_to_compute_the_summary() {
         let result = CellResult::read(&plan, 0, None, &mut journal).expect("the runs");
         let CellResult { scenario, records, .. } = result;
         let mut table = Vec::new();
-        write_summaries_csv(&[Summary::of(&scenario, &records)], &mut table).expect("a table");
+        write_csv(&Summary::table([&Summary::of(&scenario, &records)]), true, &mut table).expect("a table");
         assert_eq!(String::from_utf8(table).as_deref(), Ok(&summary[..]), "{name}");
     }
 }

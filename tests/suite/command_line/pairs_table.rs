@@ -11,7 +11,7 @@ fn results(test: &str, scenario: &str) -> PathBuf {
     let folder = scratch(test);
     let (file, out) = (folder.join("scenario.toml"), folder.join("out"));
     fs::write(&file, scenario).expect("the scenario can be written");
-    hbsim_ok(&["run", utf8(&file), "--quiet", "--out", utf8(&out)]);
+    hbsim_ok(&["run", utf8(&file), "--quiet", "--all-columns", "--out", utf8(&out)]);
     out
 }
 

@@ -12,7 +12,8 @@ fn run_first(options: &[&str]) -> crate::program::ProgramOutput {
 
 #[test]
 fn all_formats_contain_the_same_result() {
-    let [table, csv, json] = ["table", "csv", "json"].map(|format| run_first(&["--format", format]));
+    let [table, csv, json] =
+        ["table", "csv", "json"].map(|format| run_first(&["--format", format, "--all-columns"]));
     assert_eq!(run_first(&[]).stdout, table.stdout, "a table is the default");
     let summary = CsvTable::parse(&csv.stdout);
     assert_eq!(summary.rows().len(), 1);
@@ -67,7 +68,7 @@ fn notice_and_try_are_printed_only_for_the_unchanged_scenario() {
 
 #[test]
 fn set_and_seed_change_the_result() {
-    let csv = |options: &[&str]| run_first(&[options, &["--format", "csv"]].concat()).stdout;
+    let csv = |options: &[&str]| run_first(&[options, &["--format", "csv", "--all-columns"]].concat()).stdout;
     let cell = |csv: &str, column: &str| CsvTable::parse(csv).first().text(column).to_owned();
     let unchanged = csv(&[]);
     assert_eq!((&cell(&unchanged, "replications")[..], &cell(&unchanged, "seed")[..]), ("2", "1"));
@@ -151,7 +152,8 @@ fn the_message_counts_of_all_tables_agree_for_every_topology() {
              network = {{ latency = {{ kind = 'constant', value = '10ms' }}, loss = 0.1 }}\n\
              faults = [{{ kind = 'crash', nodes = 'random:2', at = '20s' }}]\n"
         );
-        let output = hbsim_with_input(&scenario, &["run", "-", "--quiet", "--traffic", "--out", utf8(&out)]);
+        let output =
+            hbsim_with_input(&scenario, &["run", "-", "--all-columns", "--traffic", "--out", utf8(&out)]);
         assert_eq!(output.code, Some(0), "{kind}\n{}", output.stderr);
         let [runs, messages, traffic] =
             ["runs.csv", "messages.csv", "traffic.csv"].map(|name| CsvTable::read(&out, name));
