@@ -47,7 +47,7 @@ pub const PUSH: Workload = Workload {
         Figure {
             head: "mean detection (s)",
             key: "detection_mean_s",
-            hbsim: Some(Column::exactly("detection_s_mean")),
+            hbsim: Some(Column::exactly("detected_s_mean")),
             decimals: 3,
         },
         Figure {

@@ -37,7 +37,7 @@ impl Experiment {
         let from = f64::from(history) * cycle;
         let to = from + WINDOW * cycle;
         let records = self.run(NODES, &(runs(RUNS, 0.0, to + wait) + &crash("each", &between(from, to))));
-        let mean = find_estimate(&summarise(&records), "detection_s_mean").expect("crashes were detected");
+        let mean = find_estimate(&summarise(&records), "detected_s_mean").expect("crashes were detected");
         let mut times = detection_times(&records);
         times.sort_unstable_by(f64::total_cmp);
         Crashes { mean: mean.value, times, signed: records.iter().flat_map(signed_times).collect() }
