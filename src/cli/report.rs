@@ -9,8 +9,7 @@ use super::compare::{compared_scenarios, read_results};
 use super::error::{CliError, print};
 use super::execution::{Execution, REPORT_HELP, REPORT_SIGNATURE};
 use super::run::RunResults;
-use super::tune::Search;
-use super::{sweep, sweep_results};
+use super::{sweep, sweep_results, tune};
 use crate::config::{InputFiles, printable};
 use crate::files::{OutputFile, ResultsFolder};
 use crate::output::{ComparedScenario, comparison_report};
@@ -59,7 +58,7 @@ fn report_of_results(folder: &Path) -> Result<Report, CliError> {
             let plan = sweep::plan(experiment, files)?;
             sweep_results::report(&plan, &mut execution)
         }
-        Some("tune") => Search::of(experiment)?.run(&mut execution)?.page(&execution).map(Report::from),
+        Some("tune") => tune::report(&mut execution),
         Some("compare") => report_of_comparison(&mut execution),
         _ => {
             let mut scenarios = experiment.read_scenarios().map_err(CliError::InvalidInput)?;

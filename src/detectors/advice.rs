@@ -12,10 +12,19 @@ pub trait Advice {
     /// What a lower setting saves, as a clause: `one miss fewer saves 5s`.
     fn to_detect_sooner(&self, interval: Span) -> String;
 
-    /// The key that `hbsim tune` varies by default, with its lowest and highest value. `part` gives a part of the longest
-    /// acceptable detection time. `None`: it varies only the interval.
-    fn search_range(&self, _part: &dyn Fn(f64) -> String) -> Option<(&'static str, String, String)> {
-        None
+    /// The key that `hbsim tune` varies as the timeout.
+    fn timeout_key(&self) -> TimeoutKey {
+        TimeoutKey::Duration("verdict.confirm_after")
+    }
+
+    /// The shortest time to a suspicion that it can learn. That is usually the time on a perfect network.
+    fn shortest_time_to_suspicion(&self, interval: Span) -> Option<SilenceBeforeSuspicion> {
+        self.time_to_suspicion(&SteadyHeartbeats {
+            interval,
+            mean_delay: 0.0,
+            delay_deviation: 0.0,
+            loss: 0.0,
+        })
     }
 
     /// The time from a crash to the suspicion. `None` if it depends on the heartbeats that were received.
@@ -42,6 +51,22 @@ pub trait Advice {
     fn resets_on_response(&self) -> bool {
         true
     }
+}
+
+/// The key of a scenario that makes a detector wait longer.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum TimeoutKey {
+    /// The path of a duration.
+    Duration(&'static str),
+    /// A number.
+    Number {
+        /// Its path.
+        key: &'static str,
+        /// Its useful values are multiples of this.
+        step: f64,
+    },
+    /// `detector.misses` for whole intervals, and `detector.margin` for the rest.
+    MissesAndMargin,
 }
 
 /// A setting that would have prevented a wrong opinion.

@@ -120,10 +120,6 @@ impl Advice for Bertier {
     fn history_bytes(&self, heartbeats: f64) -> f64 {
         ArrivalEstimate::bytes(self.window, heartbeats)
     }
-
-    fn search_range(&self, _: &dyn Fn(f64) -> String) -> Option<(&'static str, String, String)> {
-        Some(("phi", "1.0".to_owned(), "16.0".to_owned()))
-    }
 }
 
 #[cfg(test)]

@@ -12,7 +12,9 @@
 
 use super::arrival_estimate::ArrivalEstimate;
 use super::window::Window;
-use super::{Advice, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting};
+use super::{
+    Advice, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting, TimeoutKey,
+};
 use crate::config::{default, required};
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival};
@@ -76,7 +78,7 @@ impl Advice for Chen {
         ArrivalEstimate::bytes(self.window, heartbeats)
     }
 
-    fn search_range(&self, part: &dyn Fn(f64) -> String) -> Option<(&'static str, String, String)> {
-        Some(("margin", part(0.01), part(1.0)))
+    fn timeout_key(&self) -> TimeoutKey {
+        TimeoutKey::Duration("detector.margin")
     }
 }

@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Advice, HeartbeatTiming, SilenceBeforeSuspicion, SilenceStart, SteadyHeartbeats, SuggestedSetting,
+    TimeoutKey,
 };
 use crate::config::{TableReader, Word, default, optional};
 use crate::engine::monitoring::grid_at_or_after;
@@ -249,7 +250,10 @@ impl Advice for Misses {
         })
     }
 
-    fn search_range(&self, _: &dyn Fn(f64) -> String) -> Option<(&'static str, String, String)> {
-        Some(("misses", "1".to_owned(), "12".to_owned()))
+    fn timeout_key(&self) -> TimeoutKey {
+        match (self.probe_timeout, self.count_by) {
+            (None, None | Some(MissCounting::Elapsed)) => TimeoutKey::MissesAndMargin,
+            _ => TimeoutKey::Number { key: "detector.misses", step: 1.0 },
+        }
     }
 }

@@ -16,7 +16,7 @@ mod window;
 
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival};
-pub use advice::{Advice, SuggestedSetting, in_one_unit, rounded_up};
+pub use advice::{Advice, SuggestedSetting, TimeoutKey, in_one_unit, rounded_up};
 pub use options::DetectorConfig;
 pub use silence::{SilenceBeforeSuspicion, SilenceStart, SteadyHeartbeats};
 

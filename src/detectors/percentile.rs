@@ -184,8 +184,8 @@ impl Advice for Percentile {
         if self.min == self.max { 0.0 } else { LatencyWindow::bytes(heartbeats.min(fit)) }
     }
 
-    fn search_range(&self, part: &dyn Fn(f64) -> String) -> Option<(&'static str, String, String)> {
-        Some(("timeout", part(0.02), part(1.0)))
+    fn shortest_time_to_suspicion(&self, _: Span) -> Option<SilenceBeforeSuspicion> {
+        Some(SilenceBeforeSuspicion::of(self.min))
     }
 }
 

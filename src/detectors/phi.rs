@@ -22,7 +22,8 @@ use serde::{Deserialize, Serialize};
 use super::arrival_estimate::nanos_of;
 use super::window::{Window, value_of};
 use super::{
-    Advice, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting, rounded_up,
+    Advice, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting, TimeoutKey,
+    rounded_up,
 };
 use crate::config::{TableReader, Word, default, optional};
 use crate::engine::time::{Span, Time};
@@ -232,7 +233,10 @@ impl Advice for Phi {
         Window::bytes(self.window, if heartbeats > 0.0 { heartbeats + initial } else { 0.0 })
     }
 
-    fn search_range(&self, _: &dyn Fn(f64) -> String) -> Option<(&'static str, String, String)> {
-        Some(("threshold", "1.0".to_owned(), "64.0".to_owned()))
+    fn timeout_key(&self) -> TimeoutKey {
+        match self.distribution {
+            Model::Exponential => TimeoutKey::Number { key: "detector.threshold", step: 0.1 },
+            _ => TimeoutKey::Duration("detector.acceptable_pause"),
+        }
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! A longer timeout tolerates more lost and late heartbeats. Each second more delays detection by a second.
 
-use super::{Advice, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting};
+use super::{Advice, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting, TimeoutKey};
 use crate::config::required;
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival};
@@ -53,7 +53,7 @@ impl Advice for Timeout {
         Some(SilenceBeforeSuspicion::of(self.timeout))
     }
 
-    fn search_range(&self, part: &dyn Fn(f64) -> String) -> Option<(&'static str, String, String)> {
-        Some(("timeout", part(0.02), part(1.0)))
+    fn timeout_key(&self) -> TimeoutKey {
+        TimeoutKey::Duration("detector.timeout")
     }
 }

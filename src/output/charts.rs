@@ -1,42 +1,8 @@
-//! Shared parts of all report pages: sections, tables, axes, and estimates as text or as error bars.
+//! Shared parts of all report pages: axes, and estimates as text or as error bars.
 
-use crate::engine::ENGINE_REVISION;
-use crate::numbers::{format_number, round_to_two_digits};
-use crate::output::Section;
-use crate::report::ReportTable;
+use crate::numbers::round_to_two_digits;
 use crate::report::chart::{AxisUnit, ErrorBar, NumberAxis};
 use crate::statistics::{Estimate, Interval};
-
-/// Longer tables are cut on a page.
-pub(in crate::output) const MAX_ROWS: usize = 300;
-
-/// A section with text and no charts.
-pub(in crate::output) fn section(title: &str, text: Vec<String>) -> Section {
-    Section { title: title.to_owned(), text, ..Section::default() }
-}
-
-/// A table with these columns. A leading `#` in a name marks a numeric column.
-pub(in crate::output) fn table(columns: &[&str], rows: Vec<Vec<String>>) -> ReportTable {
-    ReportTable::new(columns, rows)
-}
-
-impl Section {
-    /// Adds a table, cut to [`MAX_ROWS`]. `of` describes the rows in the note about the cut, and where to find them.
-    pub(in crate::output) fn with_table(mut self, mut table: ReportTable, of: &str) -> Section {
-        let rows = table.rows.len();
-        if rows > MAX_ROWS {
-            table.rows.truncate(MAX_ROWS);
-            self.notes.push(left_out_note(rows - MAX_ROWS, of));
-        }
-        self.table = Some(table);
-        self
-    }
-}
-
-/// Says how many more items there are.
-pub(in crate::output) fn left_out_note(count: usize, of: &str) -> String {
-    format!("{} more {of}.", format_number(count as f64))
-}
 
 /// An axis of numbers.
 pub(in crate::output) fn number_axis(label: impl Into<String>) -> NumberAxis {
@@ -51,11 +17,6 @@ pub(in crate::output) fn time_axis(label: impl Into<String>) -> NumberAxis {
 /// An axis of shares between 0 and 1.
 pub(in crate::output) fn share_axis(label: impl Into<String>) -> NumberAxis {
     NumberAxis { label: label.into(), unit: AxisUnit::Share, logarithmic: false }
-}
-
-/// The same axis with a logarithmic scale.
-pub(in crate::output) fn logarithmic(axis: NumberAxis) -> NumberAxis {
-    NumberAxis { logarithmic: true, ..axis }
 }
 
 /// Rounds to six digits: more cannot be seen and would only make the page larger.
@@ -125,11 +86,6 @@ pub(in crate::output) fn format_estimate(estimate: Estimate, format: impl Fn(f64
         }
         None => format(estimate.value),
     }
-}
-
-/// The version of the program that made the page.
-pub(in crate::output) fn version() -> String {
-    format!("engine revision {ENGINE_REVISION}")
 }
 
 /// The 95 % interval alone; empty if there is none.

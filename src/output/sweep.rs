@@ -4,8 +4,6 @@ mod report;
 
 pub use report::SweepReport;
 
-use std::fmt::Write as _;
-
 use super::summary::Summary;
 use crate::metrics::RunRecord;
 use crate::numbers::exact_seconds;
@@ -103,33 +101,4 @@ fn short_name(path: &str) -> &str {
 /// The number of seconds, if the label is a duration with a unit.
 fn seconds(label: &str) -> Option<String> {
     label.parse().ok().filter(|_| label.ends_with(char::is_alphabetic)).map(exact_seconds)
-}
-
-/// Aligns the cells of a table to the right.
-pub fn align_columns<'a>(lines: impl Iterator<Item = &'a Vec<String>> + Clone) -> String {
-    format_columns(lines, 0)
-}
-
-/// Aligns a table. The first `names` columns are aligned to the left.
-fn format_columns<'a>(lines: impl Iterator<Item = &'a Vec<String>> + Clone, names: usize) -> String {
-    let mut widths: Vec<usize> = Vec::new();
-    for line in lines.clone() {
-        widths.resize(widths.len().max(line.len()), 0);
-        for (width, cell) in widths.iter_mut().zip(line) {
-            *width = (*width).max(cell.chars().count());
-        }
-    }
-    let mut page = String::new();
-    for line in lines {
-        let mut text = String::new();
-        for (position, (cell, width)) in line.iter().zip(&widths).enumerate() {
-            let _ = match position < names {
-                true => write!(text, "{cell:<width$}  "),
-                false => write!(text, "{cell:>width$}  "),
-            };
-        }
-        page.push_str(text.trim_end());
-        page.push('\n');
-    }
-    page
 }

@@ -101,22 +101,10 @@ impl Plan {
         Ok(Plan::group_by_traffic(CellSource::Sweep { base, input_files, sweep }, cells))
     }
 
-    /// Plans only the given combinations of a sweep, in ascending order. Invalid ones are left out and returned with their
-    /// error, because a search may reach them.
-    pub fn of_combinations(
-        base: Document,
-        input_files: InputFiles,
-        sweep: Sweep,
-        combinations: &[u64],
-    ) -> (Plan, Vec<String>) {
-        let (mut cells, mut invalid) = (Vec::new(), Vec::new());
-        for combination in combinations {
-            match read_cell(&base, &input_files, &sweep, *combination) {
-                Ok(cell) => cells.extend(cell),
-                Err(error) => invalid.push(error),
-            }
-        }
-        (Plan::group_by_traffic(CellSource::Sweep { base, input_files, sweep }, cells), invalid)
+    /// Plans one of several scenarios that become known one after the other. `number` keeps their runs apart.
+    pub fn of_step(number: u32, scenario: Scenario) -> Plan {
+        let cell = CellSummary::of(number, &scenario, false, false);
+        Plan::group_by_traffic(CellSource::Scenarios(vec![scenario]), vec![cell])
     }
 
     /// Groups the cells that share their traffic.

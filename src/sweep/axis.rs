@@ -13,8 +13,6 @@ pub struct SweepAxis {
     pub path: String,
     /// Its values, all different.
     pub values: Vec<Value>,
-    /// Every how many values there is one that the user asked for. Those between them are for `hbsim tune`.
-    pub stride: usize,
     effect: AxisEffect,
     /// Where the path comes from.
     pub(super) key: SourceLocation,
@@ -42,12 +40,7 @@ impl SweepAxis {
     /// The column of named cases.
     pub const CASE_COLUMN: &'static str = "case";
 
-    pub(super) fn new(
-        steps: Vec<String>,
-        key: SourceLocation,
-        values: Vec<Value>,
-        stride: usize,
-    ) -> SweepAxis {
+    pub(super) fn new(steps: Vec<String>, key: SourceLocation, values: Vec<Value>) -> SweepAxis {
         let path = steps.join(".");
         let mut columns = Vec::new();
         let mut known = BTreeSet::new();
@@ -58,7 +51,7 @@ impl SweepAxis {
                 }
             });
         }
-        SweepAxis { path, values, stride, effect: AxisEffect::Path(steps), key, columns }
+        SweepAxis { path, values, effect: AxisEffect::Path(steps), key, columns }
     }
 
     /// Whether its values are ascending numbers or durations, so that a search can interpolate.
@@ -95,7 +88,6 @@ impl SweepAxis {
         SweepAxis {
             path: SweepAxis::CASE_COLUMN.to_owned(),
             values: cases.iter().map(name).collect(),
-            stride: 1,
             effect: AxisEffect::Cases(cases),
             key,
             columns: vec![SweepAxis::CASE_COLUMN.to_owned()],
@@ -156,7 +148,7 @@ impl SweepAxis {
 }
 
 /// Whether a path belongs to failure detection.
-pub(super) fn is_detection_setting(steps: &[String]) -> bool {
+fn is_detection_setting(steps: &[String]) -> bool {
     steps.first().is_some_and(|step| step == "detector" || step == "verdict")
 }
 

@@ -18,7 +18,6 @@ pub use arguments::split_axes;
 use axis::CellSetting;
 pub use axis::SweepAxis;
 pub use cells::SweepCells;
-use reading::SweepPurpose;
 
 /// The axes of a sweep, and the conditions that select cells from all combinations.
 #[derive(Clone, Debug)]
@@ -45,36 +44,8 @@ impl Sweep {
         sweeps: &[String],
         conditions: &[String],
     ) -> Result<Sweep, String> {
-        Sweep::extract_for(document, sweeps, conditions, SweepPurpose { option: "--sweep", halvings: 0 })
-    }
-
-    /// The same for a search (`--over`). Between two values of a range, more values are inserted by halving the step
-    /// `halvings` times (more often for detector settings), or fewer times if there would be too many combinations.
-    pub fn extract_for_search(
-        document: &mut Document,
-        axes: &[String],
-        conditions: &[String],
-        halvings: u32,
-    ) -> Result<Sweep, String> {
-        for halvings in (2..=halvings).rev() {
-            let mut remaining = document.clone();
-            let purpose = SweepPurpose { option: "--over", halvings };
-            if let Ok(sweep) = Sweep::extract_for(&mut remaining, axes, conditions, purpose) {
-                *document = remaining;
-                return Ok(sweep);
-            }
-        }
-        Sweep::extract_for(document, axes, conditions, SweepPurpose { option: "--over", halvings: 1 })
-    }
-
-    fn extract_for(
-        document: &mut Document,
-        sweeps: &[String],
-        conditions: &[String],
-        purpose: SweepPurpose,
-    ) -> Result<Sweep, String> {
         let diagnostics = Diagnostics::default();
-        let sweep = reading::extract_sweep(document, sweeps, conditions, purpose, &diagnostics);
+        let sweep = reading::extract_sweep(document, sweeps, conditions, &diagnostics);
         match sweep {
             Some(sweep) if diagnostics.count() == 0 => Ok(sweep),
             _ => Err(document.render(diagnostics)),

@@ -30,18 +30,7 @@ struct Decimal {
 const MAX_DIGITS: u32 = 18;
 
 /// The values of a range.
-pub(super) struct RangeValues {
-    pub(super) kinds: Vec<ValueKind>,
-    /// Every how many values there is one that the range itself asks for. Those between them are for `hbsim tune`.
-    pub(super) stride: usize,
-}
-
-/// The number of values with which a search starts in a range without a step.
-const DEFAULT_SEARCH_VALUES: &str = "5";
-
-/// The values of a range. For a search, the steps of a logarithmic range are halved `halvings` times.
-pub(super) fn range_values(text: &str, halvings: u32) -> Result<RangeValues, RangeError> {
-    let plain = |kinds| RangeValues { kinds, stride: 1 };
+pub(super) fn range_values(text: &str) -> Result<Vec<ValueKind>, RangeError> {
     let error = |reason: &str, help: &str| (reason.to_owned(), help.to_owned());
     let Some((first, rest)) = text.split_once("..") else {
         let text = printable(text.trim());
@@ -64,12 +53,11 @@ pub(super) fn range_values(text: &str, halvings: u32) -> Result<RangeValues, Ran
         return Err((reason, "write the smaller value first".to_owned()));
     }
     match mode {
-        "log" => logarithmic_steps(first, last, step, halvings),
-        "step" => linear_steps(first, last, parse_bound(step, text)?).map(plain),
+        "log" => logarithmic_steps(first, last, step),
+        "step" => linear_steps(first, last, parse_bound(step, text)?),
         _ if first.kind == NumberKind::Integer && last.kind == NumberKind::Integer => {
-            linear_steps(first, last, Decimal { digits: 1, ..first }).map(plain)
+            linear_steps(first, last, Decimal { digits: 1, ..first })
         }
-        _ if halvings > 0 => logarithmic_steps(first, last, DEFAULT_SEARCH_VALUES, halvings),
         _ => {
             let text = printable(text.trim());
             let help = format!("write \"{text} step …\", or \"{text} log 5\" for five logarithmic steps");
@@ -207,13 +195,8 @@ fn linear_steps(first: Decimal, last: Decimal, step: Decimal) -> Result<Vec<Valu
     Ok(kinds.collect())
 }
 
-/// The given number of values from `first` to `last` with equal ratios, and more values between them if `halvings` is not 0.
-fn logarithmic_steps(
-    first: Decimal,
-    last: Decimal,
-    count: &str,
-    halvings: u32,
-) -> Result<RangeValues, RangeError> {
+/// The given number of values from `first` to `last` with equal ratios.
+fn logarithmic_steps(first: Decimal, last: Decimal, count: &str) -> Result<Vec<ValueKind>, RangeError> {
     let count = match count.trim().parse::<usize>() {
         Ok(count) if (2..=Sweep::MAX_VALUES).contains(&count) => count,
         _ => {
@@ -226,7 +209,6 @@ fn logarithmic_steps(
         let reason = format!("a range with log must start above zero, found {}", first.to_text());
         return Err((reason, "start above zero, or use step instead of log".to_owned()));
     }
-    let count = ((count - 1) << halvings) + 1;
     let kind = match (first.kind, last.kind) {
         (NumberKind::Integer, NumberKind::Float) => NumberKind::Float,
         (kind, _) => kind,
@@ -248,10 +230,8 @@ fn logarithmic_steps(
             break;
         }
     }
-    // There may be fewer whole numbers than requested values. Then all of them count as requested.
-    let stride = if best.len() == exact.len() { 1 << halvings } else { 1 };
     let all = [first].into_iter().chain(best).chain([last]);
-    Ok(RangeValues { kinds: all.map(|number| Decimal { kind, ..number }.to_toml()).collect(), stride })
+    Ok(all.map(|number| Decimal { kind, ..number }.to_toml()).collect())
 }
 
 /// Rounds `value` to this many significant digits.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::axis::{SweepAxis, is_detection_setting, normalized};
+use super::axis::{SweepAxis, normalized};
 use super::{Sweep, cases, ranges};
 use crate::config::formula::Formula;
 use crate::config::{
@@ -16,15 +16,6 @@ struct RawAxis {
     value: Value,
 }
 
-/// Whether the cells of a sweep are simulated or searched.
-#[derive(Clone, Copy)]
-pub(super) struct SweepPurpose {
-    /// The command-line option for an axis.
-    pub(super) option: &'static str,
-    /// How often the steps of ranges are halved for a search.
-    pub(super) halvings: u32,
-}
-
 /// Help for invalid values.
 const VALUES_EXAMPLE: &str = "write a list such as [\"1s\", \"2s\"], or a range such as \"1s..10s step 1s\"";
 
@@ -33,7 +24,6 @@ pub(super) fn extract_sweep(
     document: &mut Document,
     sweeps: &[String],
     conditions: &[String],
-    purpose: SweepPurpose,
     diagnostics: &Diagnostics,
 ) -> Option<Sweep> {
     let table = document.remove("sweep");
@@ -62,7 +52,7 @@ pub(super) fn extract_sweep(
         _ => (1, 0),
     });
     remove_duplicates(&mut raw_axes, diagnostics);
-    sweeps.iter().for_each(|argument| add_argument(argument, purpose.option, &mut raw_axes, diagnostics));
+    sweeps.iter().for_each(|argument| add_argument(argument, &mut raw_axes, diagnostics));
     for argument in conditions {
         let origin = SourceLocation::Argument(format!("--where {argument}").into());
         let value = Value { kind: ValueKind::Text(argument.clone()), origin };
@@ -79,9 +69,8 @@ pub(super) fn extract_sweep(
             diagnostics.add(position, "the sweep has no values", Some(help.to_owned()));
         }
     }
-    report_invalid_paths(&raw_axes, document, purpose.option, diagnostics);
-    let axes: Vec<SweepAxis> =
-        raw_axes.into_iter().filter_map(|axis| axis.read(purpose.halvings, diagnostics)).collect();
+    report_invalid_paths(&raw_axes, document, diagnostics);
+    let axes: Vec<SweepAxis> = raw_axes.into_iter().filter_map(|axis| axis.read(diagnostics)).collect();
     report_overlaps(&axes, diagnostics);
     let axes = with_cases(named_cases, axes, diagnostics);
     let combinations = count_combinations(&axes, table.as_ref(), diagnostics)?;
@@ -159,10 +148,10 @@ fn read_filters(value: &Value, filters: &mut Vec<Formula>, diagnostics: &Diagnos
 }
 
 /// Adds the axis of an argument `path=values`, or replaces the one with the same path.
-fn add_argument(argument: &str, option: &str, raw_axes: &mut Vec<RawAxis>, diagnostics: &Diagnostics) {
-    let key = SourceLocation::Argument(format!("{option} {argument}").into());
+fn add_argument(argument: &str, raw_axes: &mut Vec<RawAxis>, diagnostics: &Diagnostics) {
+    let key = SourceLocation::Argument(format!("--sweep {argument}").into());
     let Some((path, text)) = argument.split_once('=') else {
-        let help = format!("write {option} path=values, such as {option} topology.interval=1s,2s,5s");
+        let help = format!("write --sweep path=values, such as --sweep topology.interval=1s,2s,5s");
         return diagnostics.add(&key, "`=` is missing", Some(help));
     };
     match parse_path(path).and_then(|steps| Ok((steps, values_of_argument(text, &key)?))) {
@@ -201,7 +190,7 @@ fn values_of_argument(text: &str, origin: &SourceLocation) -> Result<Value, Stri
 }
 
 /// Reports axes with invalid paths, and too many axes.
-fn report_invalid_paths(raw_axes: &[RawAxis], document: &Document, option: &str, diagnostics: &Diagnostics) {
+fn report_invalid_paths(raw_axes: &[RawAxis], document: &Document, diagnostics: &Diagnostics) {
     if let Some(axis) = raw_axes.get(Sweep::MAX_AXES) {
         let reason = format!("{} axes are more than the limit of {}", raw_axes.len(), Sweep::MAX_AXES);
         diagnostics.add(&axis.key, reason, Some("sweep fewer keys".to_owned()));
@@ -213,7 +202,7 @@ fn report_invalid_paths(raw_axes: &[RawAxis], document: &Document, option: &str,
             diagnostics.add(key, "a sweep cannot sweep itself", Some(help.to_owned()));
         } else if let Some(argument) = document.root().get(steps).and_then(argument_setting) {
             let reason = format!("`{}` has no effect: `{path}` is swept", printable(argument));
-            let help = format!("to use a single value, write {option} {path}=VALUE");
+            let help = format!("to use a single value, write --sweep {path}=VALUE");
             diagnostics.add(key, reason, Some(help));
         }
     }
@@ -231,20 +220,17 @@ pub(super) fn argument_setting(value: &Value) -> Option<&str> {
 
 impl RawAxis {
     /// Parses the values. Reports an error if there are none, too many, or duplicates.
-    fn read(self, halvings: u32, diagnostics: &Diagnostics) -> Option<SweepAxis> {
+    fn read(self, diagnostics: &Diagnostics) -> Option<SweepAxis> {
         let RawAxis { steps, key, value } = self;
         let origin = value.origin.clone();
         let fail = |origin: &SourceLocation, reason: String, help: String| -> Option<SweepAxis> {
             diagnostics.add(origin, reason, Some(help));
             None
         };
-        let (values, stride) = match value.kind {
-            ValueKind::List(items) => (items, 1),
-            ValueKind::Text(text) => match ranges::range_values(&text, halvings_of(&steps, halvings)) {
-                Ok(ranges::RangeValues { kinds, stride }) => {
-                    let placed = kinds.into_iter().map(|kind| Value { kind, origin: origin.clone() });
-                    (placed.collect(), stride)
-                }
+        let values = match value.kind {
+            ValueKind::List(items) => items,
+            ValueKind::Text(text) => match ranges::range_values(&text) {
+                Ok(kinds) => kinds.into_iter().map(|kind| Value { kind, origin: origin.clone() }).collect(),
                 Err((reason, help)) => return fail(&origin, reason, help),
             },
             other => {
@@ -266,14 +252,8 @@ impl RawAxis {
             let reason = format!("{} appears twice", printable(&duplicate.kind.to_string()));
             return fail(&duplicate.origin, reason, "every value must be different".to_owned());
         }
-        Some(SweepAxis::new(steps, key, values, stride))
+        Some(SweepAxis::new(steps, key, values))
     }
-}
-
-/// How often the ranges of an axis are halved. Detector settings are searched more finely, because they cost little.
-fn halvings_of(steps: &[String], halvings: u32) -> u32 {
-    const EXTRA_HALVINGS: u32 = 2;
-    if halvings > 0 && is_detection_setting(steps) { halvings + EXTRA_HALVINGS } else { halvings }
 }
 
 /// Reports axes of which one would overwrite the values of another.

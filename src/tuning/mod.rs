@@ -1,22 +1,21 @@
-//! Searches for the settings that meet the goals with the fewest messages.
+//! Finds the interval and the timeout that meet goals with the fewest messages.
 //!
-//! A *setting* is one value for each searched key. [`GridSearch`] proposes settings, a [`Trial`] is a setting with its
-//! results, and [`pareto_front`] finds the settings that are not worse than another in every respect.
+//! False positives are far too rare to count, so they are calculated: `disturbances` lists what can silence a living
+//! node, `watch` calculates how often that misleads one observer, and `false_positives` adds up the cluster.
+//! `detection` calculates or simulates the detection time. `settings` lists the values to try, and `search` chooses.
 
-mod choice;
+mod detection;
+mod disturbances;
+mod false_positives;
 mod goals;
-mod pareto;
-mod ranges;
-mod result;
+mod replay;
 mod search;
-mod trial;
-mod tuner;
+mod settings;
+#[cfg(test)]
+mod tests;
+mod watch;
 
-pub use choice::{RunsNeeded, best_trial, cheapest_candidates, closest_trial};
-pub use goals::{DetectionGoal, FalsePositivesGoal, GoalScope, GoalStatus, Goals};
-pub use pareto::{knee_point, pareto_front};
-pub use ranges::{SearchRanges, default_ranges};
-pub use result::{SearchStats, TuningResult};
-pub use search::{GridSearch, SearchDimension, SettingIndices, TrialScore};
-pub use trial::{GoalResult, Trial, TrialSettings};
-pub use tuner::Tuner;
+pub use false_positives::Cause;
+pub use goals::{Bounds, DetectionGoal, FalsePositivesGoal, Goals};
+pub use search::{Candidate, Tuner, Tuning};
+pub use settings::{Setting, Settings};

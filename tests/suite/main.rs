@@ -14,6 +14,7 @@ mod measures;
 #[cfg(unix)]
 mod pages;
 mod program;
+mod recommendations;
 mod reports;
 mod scenario_notes;
 mod schema;

@@ -57,7 +57,7 @@ const NOT_RUN: [(&str, &str); 18] = [
 ];
 
 /// The start of each command that takes more than a few seconds.
-const LONG: [&str; 3] = ["hbsim compare same-crashes", "hbsim compare systems", "hbsim tune lossy-network"];
+const LONG: [&str; 2] = ["hbsim compare same-crashes", "hbsim compare systems"];
 
 /// Folders with documents, besides the project folder.
 const FOLDERS: [&str; 5] = ["docs", "results", "examples", "benches", "notebooks"];

@@ -162,15 +162,15 @@ fn report_of_a_comparison_under_conditions() {
 #[test]
 fn report_of_a_search() {
     let (folder, file) = folder_with_scenario("reports-tune");
-    let search = ["tune", utf8(&file), "--over", "detector.timeout=2s..8s", "--rounds", "1"];
+    let search = ["tune", utf8(&file), "--over", "detector.timeout=2s..8s"];
     let goals = ["--detect", "p99 < 9s", "--false-positives", "< 1000/node-day"];
     let page = report_of(&folder, &[&search[..], &goals].concat());
-    assert_in_order(&page, &["Best setting for", "chosen: ", "Trade-offs", "All settings", "chosen"]);
+    assert_in_order(&page, &["Use an interval of", "recommended", "Each interval with its longest timeout"]);
     let (out, report) = (folder.join("none"), folder.join("none.html"));
     let impossible = ["--detect", "p99 < 10ms", "--quiet", "--out", utf8(&out), "--report", utf8(&report)];
     assert_eq!(hbsim(&[&search[..], &impossible].concat()).code, Some(1));
     let page = fs::read_to_string(&report).expect("the report");
-    assert_in_order(&page, &["no setting that was tried meets the goal"]);
+    assert_in_order(&page, &["No setting is shown to detect a crash"]);
     assert!(hbsim_ok(&["report", utf8(&out), "-o", "-"]).stdout == page);
 }
 

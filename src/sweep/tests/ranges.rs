@@ -8,7 +8,7 @@ use crate::sweep::ranges::RangeError;
 
 /// The values of a range in a sweep.
 fn values(text: &str) -> Result<Vec<ValueKind>, RangeError> {
-    ranges::range_values(text, 0).map(|values| values.kinds)
+    ranges::range_values(text)
 }
 
 /// The values as TOML, separated by spaces.

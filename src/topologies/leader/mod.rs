@@ -40,7 +40,7 @@ crate::table! {
         /// The minimum and the maximum time that a follower waits for a heartbeat. The minimum must exceed `interval`.
         election_timeout: [Span; 2] = default(DEFAULT_ELECTION_TIMEOUT).above(0),
         /// Whether a node asks for votes before it starts a new term.
-        pre_vote: bool = default(false),
+        pub pre_vote: bool = default(false),
         /// Whether a leader steps down if no majority replies within the minimum timeout.
         check_quorum: bool = default(false),
         /// Who sends heartbeats: the leader, or every node to every other.

@@ -2,152 +2,130 @@
 
 use std::fs;
 
-use crate::csv_table::CsvTable;
-use crate::program::{ProgramOutput, hbsim, hbsim_ok, hbsim_with_input, scratch};
+use serde_json::{Value, json};
 
-/// The latency is 100 ms, and one of ten heartbeats is lost.
-const LOSSY: &str = r#"
-    name = "lossy"
-    duration = "150s"
-    warmup = "20s"
-    replications = 10
-    cluster = { nodes = 50 }
-    topology = { kind = "centralized", interval = "1s" }
-    detector = { kind = "timeout", timeout = "5s" }
-    network = { latency = { kind = "constant", value = "100ms" }, loss = 0.1 }
+use crate::program::{ProgramOutput, hbsim, hbsim_ok, scratch, utf8};
 
-    [[faults]]
-    kind = "crash"
-    nodes = "random:45"
-    at = { between = ["30s", "130s"] }
-"#;
-
-const RANGES: [&str; 2] = ["--over", "topology.interval=500ms..5s,detector.timeout=2s..10s"];
-
-/// Tunes the lossy scenario.
-fn tune(arguments: &[&str]) -> ProgramOutput {
-    hbsim_with_input(LOSSY, &[&["tune", "-"], arguments].concat())
+fn tune(arguments: &str) -> ProgramOutput {
+    hbsim(&format!("tune {arguments}").split(' ').collect::<Vec<_>>())
 }
 
-/// A duration such as `500ms` or `2s` in seconds.
-fn seconds(text: &str) -> f64 {
-    match text.strip_suffix("ms") {
-        Some(number) => number.parse::<f64>().expect("a number") / 1000.0,
-        None => text.trim_end_matches('s').parse().expect("a number"),
+/// The result as JSON. The exit code must be 0 exactly if it has a recommendation.
+fn result(arguments: &str) -> Value {
+    let output = tune(&format!("{arguments} --format json"));
+    let result: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
+    assert_eq!(output.code, Some(result["recommendation"].is_null().into()), "{arguments}");
+    assert_ne!(result["recommendation"].is_null(), result["best"].is_null(), "{arguments}");
+    result
+}
+
+#[test]
+fn a_recommendation_has_settings_to_paste_and_limits_that_meet_the_goals() {
+    let result = result("kafka-consumer --detect 45s --false-positives 1/month");
+    assert_eq!(result["conditions"], "in a cloud zone");
+    let recommendation = &result["recommendation"];
+    assert_eq!([&recommendation["interval"], &recommendation["timeout"]], ["14s", "44s"]);
+    assert!(recommendation["settings"].to_string().contains("session.timeout.ms=44000"));
+    for (goal, text, limit) in [("detection", "p99 < 45s", 45.0), ("false_positives", "< 1/month", 1.0)] {
+        let [low, value, high] = ["low", "value", "high"].map(|key| recommendation[goal][key].as_f64());
+        assert!([Some(0.0), low, value, high, Some(limit)].is_sorted(), "{recommendation}");
+        assert_eq!(
+            (&recommendation[goal]["goal"], &recommendation[goal]["met"]),
+            (&json!(text), &json!(true))
+        );
     }
 }
 
-/// A crash is detected 0.1 s and a timeout after the last heartbeat. If p99 is less than 10 s, the timeout is at most
-/// 9.92 s. A node is wrongly declared dead if all k heartbeats within the timeout are lost. That happens
-/// (86400 / interval) × 0.9 × 0.1^k times a day. Less than once a day needs k = 5, so the best interval is
-/// 9.92 s / 5 = 1.98 s.
 #[test]
-fn the_best_interval_agrees_with_theory() {
-    let goals = ["--detect", "p99 < 10s", "--false-positives", "< 1/pair-day", "--format", "csv"];
-    let output = tune(&[&RANGES[..], &goals].concat());
-    assert_eq!(output.code, Some(0), "{}", output.stderr);
-    let table = CsvTable::parse(&output.stdout);
-    let chosen = table.rows().find(|row| row.text("chosen") == "true").expect("a setting is chosen");
-    let interval = seconds(chosen.text("topology.interval"));
-    let timeout = seconds(chosen.text("detector.timeout"));
-    // The last steps of the ranges are factors of 10^(1/64) and 5^(1/256).
-    assert!((1.985 / 1.037 / 1.007..1.985).contains(&interval), "{interval}\n{}", output.stdout);
-    assert!((5.0 * interval..9.93).contains(&timeout), "{timeout} s for {interval} s");
-    assert_eq!(["detection_goal", "false_positives_goal"].map(|column| chosen.text(column)), ["met"; 2]);
-    let expected = 86_400.0 / interval * 0.9e-5;
-    let calculated = chosen.number("false_positives_per_pair_day_calculated").expect("a rate");
-    assert!((calculated / expected - 1.0).abs() < 0.02, "{calculated}, not {expected}");
+fn without_a_recommendation_the_missed_goal_and_a_way_out_are_named() {
+    let tune = |detect: f64| result(&format!("kubernetes-node --detect {detect}s --false-positives 1/week"));
+    let impossible = tune(30.0);
+    assert_eq!(impossible["best"]["misses"], json!(["false_positives"]));
+    assert_eq!(impossible["best"]["causes"][0]["name"], "host updates");
+    let slower = impossible["slower"]["detection"]["high"].as_f64().expect("a slower setting");
+    assert!(tune(slower.ceil())["recommendation"].is_object());
 }
 
 #[test]
-fn the_chosen_scenario_meets_its_expectations() {
-    let out = scratch("tune-out").join("found").to_string_lossy().into_owned();
-    let goals = ["--detect", "p99 < 10s", "--false-positives", "< 30/pair-day", "--rounds", "2"];
-    let search = [&RANGES[..], &goals, &["--out", &out]].concat();
-    let output = tune(&search);
-    assert_eq!(output.code, Some(0), "{}", output.stderr);
-    for words in [
-        "searched topology.interval from 500ms to 5s (17 values)",
-        "chosen: topology.interval = ",
-        "met at 95 %",
-    ] {
-        assert!(output.stdout.contains(words), "{words}\n{}", output.stdout);
-    }
-    let run = hbsim_ok(&["run", &format!("{out}/chosen.toml")]);
-    assert!(run.stderr.contains("expect met: detection_s_p99 below 10 s"), "{}", run.stderr);
-    let front = fs::read_to_string(format!("{out}/front.csv")).expect("the table");
-    assert_eq!(CsvTable::parse(&front).column("chosen").iter().filter(|cell| **cell == "true").count(), 1);
-    assert_eq!(tune(&search).code, Some(0), "earlier results of a search are replaced");
-}
-
-#[test]
-fn a_search_is_the_same_on_any_number_of_threads() {
-    let goals = ["--detect", "mean < 6s", "--false-positives", "< 100/day", "--rounds", "2"];
-    let [one, two] = ["1", "2"].map(|threads| tune(&[&RANGES[..], &goals, &["--threads", threads]].concat()));
-    assert_eq!((one.code, one.stdout), (two.code, two.stdout));
-}
-
-#[test]
-fn an_impossible_goal_gives_code_1_and_the_nearest_result() {
-    for (over, detect, false_positives, expected) in [
+fn goals_that_are_not_shown_are_not_met() {
+    for (arguments, reason) in [
         (
-            "topology.interval=1s,2s,detector.timeout=3s..12s step 1s",
-            "mean < 1s",
-            "< 1000/node-day",
-            &[
-                "no setting that was tried meets both goals",
-                "the goal for detection cannot be met",
-                "(limit 1s)",
-                "--detect \"mean < ",
-            ][..],
+            "monitor-dies --detect 16s --over detector.misses=3,4 --nodes 50 --replications 4",
+            "of the crashes are never detected",
         ),
         (
-            "detector.timeout=2s,3s",
-            "mean < 20s",
-            "< 1e-9/pair-year",
-            &[
-                "the goal for false positives cannot be met",
-                "because heartbeats were lost",
-                "--false-positives \"< ",
-            ],
+            "first --detect 10s --nodes 50 --replications 4 --set faults.0.for=1ms --over topology.interval=1s",
+            "100 % of the crashes",
         ),
+        (
+            "first --false-positives 1/day --set topology.capacity.per_message=1s --nodes 30",
+            "than the monitor can process",
+        ),
+        (
+            "first --detect 10s --false-positives 1/day --set network.loss=1.0 --over topology.interval=1s",
+            "heartbeats in a row",
+        ),
+        ("swim --nodes 10 --detect max<1m --over topology.interval=1s", "no simulation shows a maximum"),
+        ("kubernetes-node --detect 2s", "The fastest setting that was found needs"),
     ] {
-        let output = tune(&["--over", over, "--detect", detect, "--false-positives", false_positives]);
-        assert_eq!(output.code, Some(1));
-        for words in expected {
-            assert!(output.stdout.contains(words), "{words}\n{}", output.stdout);
-        }
+        let output = tune(arguments);
+        let text = output.stdout.replace('\n', " ");
+        assert!(
+            output.code == Some(1) && text.starts_with("No ") && text.contains(reason),
+            "{arguments}\n{text}{}",
+            output.stderr
+        );
     }
 }
 
 #[test]
-fn the_default_ranges_are_interval_and_timeout() {
-    let output = tune(&["--detect", "p90 < 5s", "--false-positives", "< 50/node-day", "--rounds", "1"]);
-    let start = "searched topology.interval from 50ms to 2.5s (9 values), detector.timeout from 100ms to 5s (33 values)\n";
-    assert!(output.stdout.starts_with(start), "{}\n{}", output.stdout, output.stderr);
-}
-
-#[test]
-fn invalid_settings_are_skipped_and_counted() {
-    let set = ["--set", "detector={kind=\"percentile\",timeout=\"5s\",window=\"2s\"}"];
-    let over = ["--over", "topology.interval=500ms,900ms,2s"];
-    let output = tune(&[&set[..], &over, &["--detect", "mean < 6s"]].concat());
-    assert!(output.stdout.contains("\n1 setting is invalid; the first error: "), "{}", output.stdout);
-}
-
-#[test]
-fn invalid_arguments_are_rejected_with_help() {
-    for (arguments, words) in [
-        (&[][..], "--detect"),
-        (&["--detect", "p98 < 1s"], "`p98` is not a statistic"),
-        (&["--false-positives", "< 1/month"], "it can be hour, day, week, year"),
-        (&["--set", "faults=[]", "--detect", "p99 < 10s"], "no node crashes"),
-        (&["--detect", "p99 < 10s", "--over", "topology.intervall=1s..2s"], "did you mean `interval`"),
-        (&["--detect", "p99 < 10s", "--over", "topology.interval"], "write --over path=values"),
-        (&["--detect", "p99 < 10s", "--over", "topology.interval=2s..1s"], "a range must ascend"),
+fn options_choose_what_is_varied() {
+    for (options, interval, timeout) in [
+        ("--detect 10s", "4.9s", "9.9s"),
+        ("--detect 10s --set topology.interval=2s", "2s", "9.9s"),
+        ("--detect 10s --set detector.timeout=6s", "2.9s", "6s"),
+        ("--detect 10s --over topology.interval=1s..3s,detector.timeout=5s,7s,11s", "3s", "7s"),
+        ("--false-positives 1/month", "1s", "2.02s"),
     ] {
-        let output = hbsim(&[&["tune", "first"], arguments].concat());
-        assert_eq!(output.code, Some(2), "{arguments:?}\n{}", output.stdout);
-        assert!(output.stderr.contains(words), "{words}\n{}", output.stderr);
+        let result = result(&format!("measured-network --in quiet {options}"));
+        assert_eq!(
+            [&result["recommendation"]["interval"], &result["recommendation"]["timeout"]],
+            [interval, timeout],
+            "{options}"
+        );
+    }
+}
+
+#[test]
+fn the_recommended_scenario_can_be_run() {
+    let out = scratch("tune-out").join("found");
+    let output =
+        hbsim_ok(&["tune", "kafka-consumer", "--detect", "45s", "--format", "json", "--out", utf8(&out)]);
+    assert_eq!(fs::read_to_string(out.join("result.json")).expect("the result"), output.stdout);
+    let goal = "expect=[{measure='detection_s_p50',above='30s',below='38s'}]";
+    hbsim_ok(&["run", utf8(&out.join("recommended.toml")), "--set", goal]);
+}
+
+#[test]
+fn simulated_results_do_not_depend_on_the_threads() {
+    let [one, two] =
+        [1, 2].map(|threads| result(&format!("cassandra --nodes 6 --detect 30s --threads {threads}")));
+    assert_eq!(one, two);
+}
+
+#[test]
+fn invalid_searches_are_rejected() {
+    for (arguments, message) in [
+        ("first", "--detect"),
+        ("first --detect 9s --over topology.interval", "the values are missing"),
+        ("first --detect 9s --over topology.interval=1s..soon", "`soon` is not a value of topology.interval"),
+        ("first --detect 9s --over detector.mises=2,3", "did you mean `misses`?"),
+        (
+            "first --detect 9s --over detector.misses=2,3 --over detector.margin=1s",
+            "detector.misses is varied already",
+        ),
+    ] {
+        let output = tune(arguments);
+        assert!(output.code == Some(2) && output.stderr.contains(message), "{arguments}\n{}", output.stderr);
     }
 }

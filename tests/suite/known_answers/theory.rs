@@ -1,4 +1,4 @@
-//! The formula of `src/theory/wrong_opinions.rs`, which `hbsim explain` and `hbsim tune` use, against simulations.
+//! The formula of `src/theory/wrong_opinions.rs`, which `hbsim explain` uses, against simulations.
 
 use hbsim::scenario::Scenario;
 use hbsim::theory::wrong_opinions_per_pair_day;

@@ -1,0 +1,179 @@
+//! The recommendations of `hbsim tune` hold when they are simulated.
+//!
+//! `HBSIM_REWRITE_PAGES=1 cargo test --release recommendations -- --ignored` writes the table in `docs/recommendations.md`.
+
+use std::fs;
+use std::path::Path;
+
+use hbsim::Simulation;
+use hbsim::config::Document;
+use hbsim::engine::time::Span;
+use hbsim::numbers::{round_to_two_digits, short_number};
+use hbsim::scenario::{Scenario, built_in, use_conditions_file};
+use hbsim::tuning::Bounds;
+use serde_json::Value;
+
+use crate::program::{hbsim, hbsim_with_input, project};
+
+const MONTH_S: f64 = 30.0 * 86_400.0;
+
+fn number(value: &Value) -> f64 {
+    value.as_f64().expect("a number")
+}
+
+/// Simulates a system in conditions with changes, and returns a measure.
+fn simulate(system: &str, conditions: &str, changes: &[String], measure: &str) -> Bounds {
+    let mut document = Document::parse(system, built_in::find(system).expect("a system").text).expect("TOML");
+    use_conditions_file(&mut document, "conditions", conditions).expect("TOML");
+    changes.iter().for_each(|change| document.set(change).expect("a valid change"));
+    let scenario = Scenario::read(&document, Path::new("")).unwrap_or_else(|error| panic!("{error}"));
+    Simulation::new(&scenario).run().estimate(measure).into()
+}
+
+/// The false positives of a system in ten runs of this length.
+fn false_positives(system: &str, conditions: &str, changes: &[String], seconds: f64) -> Bounds {
+    let run = ["faults=[]", "replications=10", "warmup=300s", &format!("duration={:.0}s", seconds + 300.0)]
+        .map(str::to_owned);
+    simulate(system, conditions, &[changes, &run].concat(), "false_positives")
+}
+
+/// Here false positives are frequent enough to count, also those by coincidences.
+#[test]
+fn calculated_false_positives_are_close_to_simulated_ones_and_never_lower() {
+    let outages = |mtbf, length| {
+        format!("[[faults]]\nname='a'\nkind='partition'\nisolate='each'\nmtbf='{mtbf}'\nfor='{length}'\n")
+    };
+    let pauses = |nodes, mtbf, length| {
+        format!("[[faults]]\nname='b'\nkind='pause'\nnodes='{nodes}'\nmtbf='{mtbf}'\nfor='{length}'\n")
+    };
+    let mut wrong = Vec::new();
+    for (system, loss, faults, hours, max_factor) in [
+        ("vrrp", 0.08, String::new(), 2.0, 1.2),
+        ("vrrp", 0.0, outages("10m", "2.5s"), 1.0, 1.1),
+        ("vrrp", 0.0, pauses("everybody", "10m", "3s"), 1.0, 1.2),
+        ("vrrp", 0.03, outages("2m", "1.8s"), 2.0, 1.3),
+        ("vrrp", 0.03, pauses("each", "2m", "2.4s"), 2.0, 1.3),
+        ("vrrp", 0.0, outages("1m", "1.4s") + &pauses("each", "1m", "2s"), 2.0, 1.6),
+        ("kubernetes-node", 0.0, pauses("everybody", "1h", "47s"), 10.0, 1.5),
+        ("haproxy", 0.02, outages("10m", "7s"), 2.0, 1.3),
+        ("kubernetes-liveness", 0.0, pauses("everybody", "1h", "25s"), 10.0, 1.2),
+        ("elasticsearch", 0.0, outages("1h", "28s"), 1.0, 3.0),
+        ("redis-sentinel", 0.0, outages("1h", "40s"), 1.0, 1.2),
+        ("akka-cluster", 0.0, outages("30m", "8s") + &pauses("each", "30m", "8s"), 0.5, 1.3),
+        ("etcd-raft", 0.0, outages("5m", "3s") + &pauses("each", "5m", "1.5s"), 0.2, 3.0),
+        ("cassandra", 0.0, outages("1h", "40s"), 1.0, 1.3),
+        ("memberlist-lan", 0.0, outages("1h", "60s") + &pauses("each", "1h", "8s"), 1.0, 3.0),
+    ] {
+        let conditions = format!("name='test'\nloss={loss}\n{faults}");
+        let arguments = [
+            "tune",
+            system,
+            "--nodes",
+            "10",
+            "--in",
+            "-",
+            "--false-positives",
+            "1e6/hour",
+            "--format",
+            "json",
+        ];
+        let output = hbsim_with_input(&conditions, &arguments);
+        let result: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
+        let calculated = 10.0 * hours * number(&result["current"]["false_positives"]["high"]);
+        let counted = false_positives(system, &conditions, &["cluster.nodes=10".to_owned()], 3600.0 * hours);
+        if !(0.95 * counted.low..max_factor * counted.high).contains(&calculated) {
+            wrong.push((system, conditions, calculated, counted));
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+/// The built-in conditions with faults that are so much more frequent that a month takes this many seconds.
+fn compressed(conditions: &str, month_s: f64) -> String {
+    let line = |line: &str| match line.strip_prefix("mtbf = ").and_then(|rest| rest.split('"').nth(1)) {
+        Some(mtbf) => {
+            format!("mtbf = '{}'\n", mtbf.parse::<Span>().expect("a duration").scaled(month_s / MONTH_S))
+        }
+        None => format!("{line}\n"),
+    };
+    conditions.lines().map(line).collect()
+}
+
+/// Tunes a system, simulates the recommendation, and returns a row of the table and whether the goals hold.
+fn check(system: &str, nodes: u32, conditions: &str, (detect, per_month): (f64, f64)) -> (String, bool) {
+    const MONTHS: f64 = 100.0;
+    let command = format!(
+        "tune {system} --nodes {nodes} --in {conditions} --detect {detect}s --false-positives {per_month}/month --format json"
+    );
+    let output = hbsim(&command.split(' ').collect::<Vec<_>>());
+    assert_eq!(output.code, Some(0), "{command}\n{}{}", output.stdout, output.stderr);
+    let result: Value = serde_json::from_str(&output.stdout).expect("JSON");
+    let recommendation = &result["recommendation"];
+    let text = |value: &Value| value.as_str().expect("a text").to_owned();
+    let mut changes: Vec<String> =
+        recommendation["set"].as_array().expect("a list").iter().map(text).collect();
+    changes.extend([format!("cluster.nodes={nodes}"), "seed=2".to_owned()]);
+
+    let file = built_in::find_conditions(conditions).expect("conditions").text;
+    // Faults must stay far enough apart not to overlap. Those of `wan` last for minutes.
+    let month_s = (100.0 * detect).max(if conditions == "wan" { 7200.0 } else { 1200.0 });
+    let rate = false_positives(system, &compressed(file, month_s), &changes, MONTHS / 10.0 * month_s)
+        .times(1.0 / MONTHS);
+
+    let crashed = if nodes <= 5 { "leader" } else { "random:1" };
+    let (every, length, latest) = (4.0137 * detect, 2.0 * detect, 600.0 + detect);
+    changes.extend([
+        format!("faults=[{{kind='crash',nodes='{crashed}',at={{between=['600s','{latest}s']}},every='{every:.3}s',for='{length}s'}}]"),
+        format!("duration={:.0}s", 599.0 + 50.0 * every),
+        "replications=10".to_owned(),
+    ]);
+    let detection = simulate(system, file, &changes, "detection_s_p99");
+
+    let calculated = (number(&recommendation["false_positives"]["value"]) * 100.0).round() / 100.0;
+    let [calculated, value, low, high] =
+        [calculated, rate.value, rate.low, rate.high].map(round_to_two_digits);
+    let row = format!(
+        "| {system} ({nodes}) | {conditions} | {detect} s, {per_month} | {}, {} | {} s | {calculated} | {value} ({low}–{high}) |\n",
+        text(&recommendation["interval"]),
+        text(&recommendation["timeout"]),
+        short_number(detection.value),
+    );
+    print!("{row}");
+    (row, detection.low < detect && rate.low < per_month)
+}
+
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn recommendations_meet_their_goals_in_all_built_in_conditions() {
+    // Systems, their nodes, and the goals in quiet and rack, zone, busy and wan: seconds, and false positives a month.
+    let systems = [
+        ("kubernetes-node", 50, [(30.0, 1.0), (45.0, 1.0), (90.0, 1.0), (300.0, 5.0)]),
+        ("kubernetes-liveness", 20, [(30.0, 1.0), (40.0, 1.0), (60.0, 1.0), (120.0, 4.0)]),
+        ("kafka-consumer", 30, [(15.0, 1.0), (45.0, 1.0), (60.0, 1.0), (120.0, 5.0)]),
+        ("zookeeper-session", 20, [(20.0, 1.0), (30.0, 3.0), (40.0, 3.0), (40.0, 10.0)]),
+        ("haproxy", 10, [(10.0, 1.0), (20.0, 1.0), (30.0, 2.0), (60.0, 3.0)]),
+        ("redis-sentinel", 6, [(5.0, 1.0), (15.0, 1.0), (30.0, 1.0), (60.0, 2.0)]),
+        ("etcd-raft", 5, [(5.0, 2.0), (20.0, 2.0), (30.0, 3.0), (60.0, 5.0)]),
+        ("akka-cluster", 10, [(20.0, 2.0), (45.0, 1.0), (90.0, 1.0), (120.0, 20.0)]),
+        ("cassandra", 6, [(20.0, 1.0), (30.0, 1.0), (45.0, 1.0), (60.0, 10.0)]),
+        ("memberlist-lan", 20, [(20.0, 1.0), (30.0, 2.0), (60.0, 2.0), (120.0, 20.0)]),
+    ];
+    let (mut table, mut missed) = (String::new(), String::new());
+    for (system, nodes, [rack, zone, busy, wan]) in systems {
+        for (conditions, goals) in
+            [("quiet", rack), ("rack", rack), ("zone", zone), ("busy", busy), ("wan", wan)]
+        {
+            let (row, holds) = check(system, nodes, conditions, goals);
+            table += &row;
+            missed += if holds { "" } else { &row };
+        }
+    }
+    assert!(missed.is_empty(), "{missed}");
+    let path = project().join("docs/recommendations.md");
+    let page = fs::read_to_string(&path).expect("the document");
+    let (text, stored) = page.rsplit_once("---:|\n").expect("the document ends with the table");
+    if std::env::var_os("HBSIM_REWRITE_PAGES").is_some() {
+        return fs::write(path, format!("{text}---:|\n{table}")).expect("the document can be written");
+    }
+    assert_eq!(stored, table);
+}
