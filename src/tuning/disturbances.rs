@@ -84,7 +84,7 @@ impl Disturbances {
         let loss = lossiest.mean_loss();
         let conditions = scenario.conditions.as_ref();
         let counted = conditions
-            .filter(|conditions| conditions.loss == loss)
+            .filter(|conditions| conditions.loss == lossiest.loss)
             .and_then(|measured| measured.single_losses);
         let mut disturbances = Disturbances {
             loss: counted.map_or(Bounds { low: loss, value: loss, high: loss }, |count| {

@@ -36,24 +36,12 @@ fn the_cheapest_setting_tolerates_what_a_log_shows_and_what_can_coincide_in_it()
     for (rule, detect, losses, events, expected) in [
         ("nothing depends on a single heartbeat", "10s", 0, vec![], [4.9, 9.9]),
         ("single losses coincide", "10s", 42, vec![], [3.2, 9.9]),
-        (
-            "a rare event is tolerated, but no loss that was never seen",
-            "20s",
-            0,
-            vec![("outage", 9, 9.0)],
-            [4.9, 19.8],
-        ),
-        (
-            "a rare event coincides with a loss that was seen",
-            "20s",
-            42,
-            vec![("outage", 9, 9.0)],
-            [3.2, 19.8],
-        ),
-        ("rare events do not coincide", "20s", 0, outages(9000, 9.0), [4.9, 19.8]),
-        ("a heartbeat follows a pause at once", "20s", 0, vec![("pause", 9, 9.0)], [9.8, 19.8]),
-        ("events that are far apart count one by one", "20s", 0, outages(9000, 4.0), [6.5, 19.8]),
-        ("events that follow each other count together", "20s", 0, outages(5, 4.0), [3.9, 19.8]),
+        ("a rare event meets no loss that was never seen", "20s", 0, vec![("outage", 9, 12.0)], [6.5, 19.8]),
+        ("a rare event meets a loss that was seen", "20s", 42, vec![("outage", 9, 12.0)], [3.9, 19.8]),
+        ("rare events do not coincide", "20s", 0, outages(9000, 12.0), [6.5, 19.8]),
+        ("a heartbeat follows a pause at once", "20s", 0, vec![("pause", 9, 12.0)], [7.7, 19.8]),
+        ("events that are far apart count one by one", "20s", 0, outages(9000, 4.0), [9.8, 19.8]),
+        ("events that follow each other count together", "20s", 0, outages(5, 4.0), [4.9, 19.8]),
     ] {
         let tuning = tune(detect, losses, &events);
         assert!(tuning.chosen.meets(&tuning.goals), "{rule}");
