@@ -85,44 +85,34 @@ titled(heatmap + detection_limit + rate_limit + point + label, "Only the upper l
 # %% [markdown]
 # ## Run
 #
-# `hbsim tune` searches for the best settings. It calculates rates that are too low for a simulation.
+# `hbsim tune` searches for the best setting. It calculates rates that are too low for a simulation. The conditions
+# `quiet` add no outages and pauses to the scenario.
 
 # %%
-found = hbsim.tune("lossy-network", detect="p99 < 10s", false_positives="< 1/week", replications=4,
-                   over="topology.interval=1.2s,1.4s,1.6s,2s,3s,detector.timeout=2s..9.9s step 100ms")
+found = hbsim.tune("lossy-network", {"conditions": "quiet"}, detect="p99 < 10s", false_positives="< 1/week")
 settings = found.settings
-chosen = settings[settings.chosen].iloc[0]
+chosen = settings[settings.setting == "recommendation"].iloc[0]
 reveal(my_guess, chosen.interval_s, "s")
-columns = {"interval_s": "interval (s)", "timeout_s": "timeout (s)", "messages_per_s": "messages per second", "detection_s_p99": "p99 of detection (s)", "false_positives_per_week_calculated": "false positives per week", "detection_goal": "detection", "false_positives_goal": "false positives"}
-settings[settings.interval_s.isin([1.4, 1.6]) & (settings.timeout_s > 9)][list(columns)].rename(columns=columns).reset_index(drop=True)
+columns = {"setting": "setting", "interval_s": "interval (s)", "timeout_s": "timeout (s)", "messages_per_s": "messages per second", "detection_s_p99": "p99 of detection (s)", "false_positives_per_week": "false positives per week"}
+settings[settings.interval_s.between(1, 4)][list(columns)].rename(columns=columns).reset_index(drop=True)
 
 # %%
-meets_both = (settings.detection_goal == "met") & (settings.false_positives_goal == "met")
-settings["goals"] = meets_both.map({True: "meets both goals", False: "misses a goal"})
-settings["interval"] = settings.interval_s.map("interval {:g} s".format)
-points = alt.Chart(settings[settings.false_positives_per_week_calculated > 0]).mark_point(size=60).encode(
-    alt.X("detection_s_p99:Q", title="p99 of the detection time (s)", scale=alt.Scale(domain=[1.5, 10.5], nice=False), axis=alt.Axis(values=list(range(2, 11)))),
-    alt.Y("false_positives_per_week_calculated:Q", title="false positives per week (calculated)", scale=alt.Scale(type="log"), axis=alt.Axis(format=",~g", tickCount=7)),
-    alt.Color("interval:N", title=None), alt.Shape("goals:N", title=None, scale=alt.Scale(domain=["meets both goals", "misses a goal"], range=["diamond", "circle"])),
-    opacity=alt.condition("datum.goals == 'meets both goals'", alt.value(1), alt.value(0.45)),
+shown = settings[(settings.setting != "current") & settings.interval_s.between(0.9, 5)]
+points = alt.Chart(shown).mark_point(size=80).encode(
+    alt.X("messages_per_s:Q", title="messages per second"),
+    alt.Y("false_positives_per_week:Q", title="false positives per week (calculated)", scale=alt.Scale(type="log"), axis=alt.Axis(format=",~g", tickCount=7)),
+    alt.Color("setting:N", title=None), alt.Shape("setting:N", title=None),
 )
-limits = alt.Chart(pd.DataFrame([{"x": 10, "y": 1}]))
-detection_limit, rate_limit = limits.mark_rule(color=THEORY, strokeDash=[4, 4]).encode(x="x:Q"), limits.mark_rule(color=THEORY, strokeDash=[4, 4]).encode(y="y:Q")
-titled(detection_limit + rate_limit + points, "Few settings meet both goals", "Each point is a simulated setting. The dashed lines are the goals", height=320)
+rate_limit = alt.Chart(pd.DataFrame([{"y": 1}])).mark_rule(color=THEORY, strokeDash=[4, 4]).encode(y="y:Q")
+titled(rate_limit + points, "A few more messages prevent many false positives", "Each point is an interval with its longest timeout. The dashed line is the goal", height=320)
 
 # %%
 expect(chosen.interval_s, about=1.4)
-expect(chosen.messages_per_s, about=106, within=2)
-by_setting = settings.set_index(["interval_s", "timeout_s"])
-expect(by_setting.false_positives_per_week_calculated[1.4, 9.8], about=0.67, within=0.01)
-expect(by_setting.false_positives_per_week_calculated[1.4, 9.9], about=0.066, within=0.002)
-expect(by_setting.false_positives_per_week_calculated[1.6, 9.9], about=1.12, within=0.02)
+expect(chosen.timeout_s, about=9.9)
 
 # %% [markdown]
-# The result is an interval of 1.4 s, as calculated. With 1.6 s there are 1.12 false positives per week.
-#
-# A timeout of 9.8 s causes 0.67 false positives per week, and 9.9 s only 0.066. 9.8 s is *exactly* seven intervals, so
-# jitter matters (notebook 2).
+# The result is an interval of 1.4 s, as calculated. The timeout is 9.9 s and not 9.8 s. That would be *exactly* seven
+# intervals, so jitter would matter (notebook 2).
 #
 # ## Check the formula
 #
@@ -142,7 +132,7 @@ expect(calculated, between=(low, high))
 # - Start with goals in numbers. State whether they apply to a node or to the cluster.
 # - The detection goal limits the timeout. The goal for false positives then limits the interval.
 # - Choose $T$ slightly above $k\eta$.
-# - Bursts of losses and pauses need a longer timeout. Add them to the scenario before you rely on the result.
+# - Bursts of losses and pauses need a longer timeout. Without `quiet`, `hbsim tune` adds those of a cloud zone.
 #
 # ## Exercises
 #

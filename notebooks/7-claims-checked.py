@@ -135,7 +135,7 @@ rates = pd.DataFrame([
     ("a timeout of three intervals tolerates two losses", false_positives("ties", {"detector.timeout": "3.1s"}), false_positives("ties")),
     ("the average loss is all that matters", independent, false_positives("bursts")),
     ("median and p99 of the latency are all that matters", false_positives("heavy-tail", {"network.latency": {"kind": "log-normal", "median": "50ms", "p99": "200ms"}}), false_positives("heavy-tail")),
-    ("TCP is better, since it loses nothing (initial RTO 1 s)", false_positives("tcp", {"network.transport": "udp"}), false_positives("tcp", {"network.rto": "1s"})),
+    ("TCP is better, since it loses nothing (initial RTO 1 s)", false_positives("tcp", {"faults": [], "network.transport": "udp"}), false_positives("tcp", {"faults": [], "network.rto": "1s"})),
     ("phi = 8: one false positive in 100 million heartbeats", 86_400e-8, false_positives("phi-learns")),
 ], columns=["claim", "if it were true", "simulated"])
 rates["factor"] = rates["simulated"] / rates["if it were true"]

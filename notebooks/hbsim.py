@@ -104,9 +104,9 @@ def compare(*scenarios, changes=None, nodes=None, replications=None):
     return results("compare", list(scenarios), options(changes, nodes, replications))
 
 
-def tune(scenario, *, detect, false_positives, over, changes=None, nodes=None, replications=None):
+def tune(scenario, changes=None, *, detect, false_positives, nodes=None, replications=None):
     """Finds the settings that meet both goals with the least traffic: `hbsim tune`."""
-    goals = ["--detect", detect, "--false-positives", false_positives, "--over", over]
+    goals = ["--detect", detect, "--false-positives", false_positives]
     return results("tune", [scenario], goals + options(changes, nodes, replications))
 
 
