@@ -174,7 +174,8 @@ impl Detector for Misses {
     }
 
     fn has_fixed_timeout(&self) -> bool {
-        self.count_by == Some(MissCounting::Elapsed)
+        // If a response resets the count, the deadline does not depend on earlier responses.
+        self.count_by == Some(MissCounting::Elapsed) || self.on_success == Some(OnSuccess::Reset)
     }
 
     fn silent_since(&self, history: &History) -> Time {

@@ -6,6 +6,7 @@ pub mod cluster;
 pub mod digest;
 pub mod event_log;
 pub mod event_queue;
+pub mod exchange;
 pub mod fault_effect;
 pub mod frequency;
 pub mod monitoring;
@@ -16,6 +17,7 @@ pub mod observers;
 pub mod opinion;
 pub mod outcome;
 mod payloads;
+mod peak_load;
 mod periodic_timers;
 pub mod receive_queue;
 pub mod rng;
@@ -24,4 +26,4 @@ pub mod time;
 pub mod traits;
 
 /// Increases with every change that can change results. The changelog describes these changes under "Numbers changed".
-pub const ENGINE_REVISION: u32 = 4;
+pub const ENGINE_REVISION: u32 = 5;

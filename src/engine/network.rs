@@ -6,15 +6,17 @@ mod delivery;
 mod link_numbers;
 mod link_overrides;
 pub mod partitions;
+mod stable_link;
 mod tcp;
 
 use std::ops::Range;
 
-use super::rng::mix;
+use super::rng::{Random, RandomByTime, mix};
 use super::time::{Span, Time};
 use super::traits::Latency;
 use crate::config::{TableReader, default, required};
 pub use delivery::{NetworkState, SendAttempt};
+pub use stable_link::StableLink;
 pub use tcp::{SegmentId, Settled, TcpConnections};
 
 /// The configuration of the network, shared by all runs.
@@ -47,6 +49,22 @@ pub struct LinkModel<'a> {
     pub bursts: Option<BurstLoss>,
     /// Whether lost messages are sent again.
     pub transport: Transport,
+}
+
+/// Draws the latencies of messages.
+pub trait Sampler {
+    /// The latency of one message.
+    fn latency(&self, random: Random) -> Span;
+
+    /// Adds to each time the latency for `random.at(time)`.
+    fn add_latencies(&self, times: &mut [Time], random: RandomByTime) {
+        times.iter_mut().for_each(|time| *time += self.latency(random.at(*time)));
+    }
+
+    /// The same, but it may add an upper bound. The result must be in the same second as the exact one.
+    fn add_upper_bounds(&self, times: &mut [Time], random: RandomByTime) {
+        self.add_latencies(times, random);
+    }
 }
 
 /// A model for certain links.
@@ -116,6 +134,11 @@ impl<'a> Network<'a> {
         }
     }
 
+    /// Whether links without an override are [`StableLink`]s.
+    pub fn is_stable(&self) -> bool {
+        self.channels.is_empty() && self.default_link.is_stable()
+    }
+
     /// How many channels each message is sent over.
     pub fn channel_count(&self) -> u8 {
         self.channels.len().max(1) as u8
@@ -130,7 +153,12 @@ impl<'a> LinkModel<'a> {
 
     /// Whether messages can only be delayed or lost independently.
     fn is_plain(&self) -> bool {
-        self.duplicate == 0.0 && self.bursts.is_none() && self.transport == Transport::Udp
+        self.is_stable() && self.transport == Transport::Udp
+    }
+
+    /// Whether a message arrives at most once, and independently of earlier ones that have arrived.
+    fn is_stable(&self) -> bool {
+        self.duplicate == 0.0 && self.bursts.is_none()
     }
 }
 
@@ -178,7 +206,13 @@ impl MessageKey {
     /// no time reaches.
     #[inline]
     fn stream_index(self) -> u64 {
-        self.time.nanos() ^ u64::from(self.position << 3 | self.kind as u32 & 7).reverse_bits()
+        /// The numbers 0 to 7 with their three bits reversed. Most messages need no more, and this is faster.
+        const REVERSED: [u64; 8] = [0, 4, 2, 6, 1, 5, 3, 7];
+        let position = match REVERSED.get(self.position as usize) {
+            Some(reversed) => reversed << 58,
+            None => u64::from(self.position << 3).reverse_bits(),
+        };
+        self.time.nanos() ^ (REVERSED[self.kind & 7] << 61 | position)
     }
 }
 

@@ -1,17 +1,20 @@
 //! The event loop: takes the next event and lets one node act.
 //!
-//! Several events can happen at the same time. Faults start and end first. Then the periodic timers expire
-//! that started with the run, in the order of their nodes. All other events follow in the order in which they
-//! were scheduled.
+//! Several events can happen at the same time. Faults start and end first, and then periodic timers expire. Observers
+//! check their deadlines next, in the order of the nodes. Other timers and messages follow: see `simultaneous`.
+//!
+//! Most heartbeats change nothing. `fast_path` counts them without events.
 //!
 //! The loop is compiled once for each combination of topology and detector. Events are passed by value, and
 //! nothing is allocated for them.
 
 mod connection_close;
+mod fast_path;
 mod faults;
 mod messages;
 mod node_context;
 mod paused_nodes;
+mod simultaneous;
 mod state;
 mod tcp_messages;
 
@@ -34,6 +37,7 @@ use super::rng::RandomStreams;
 use super::time::{Span, Time};
 use super::traits::{Detector, FaultEvent, Properties, Topology};
 use connection_close::ConnectionClose;
+use fast_path::FastPath;
 use node_context::NodeContext;
 use paused_nodes::TimerPosition;
 use state::SimulationState;
@@ -74,15 +78,17 @@ pub struct RunResult {
     pub outcome: Outcome,
     /// How many messages were sent, delivered and lost.
     pub traffic: MessageCounts,
-    /// How many events the loop has handled.
+    /// How many events the loop has handled, including `counted_messages`.
     pub events: u64,
+    /// How many messages the fast path has counted.
+    pub counted_messages: u64,
     /// The recorded events.
     pub event_log: RecordedEvents,
     /// A hash of all results except the recorded events.
     pub digest: Digest,
 }
 
-/// Shows the progress of runs, and can stop them. Clones share everything except [`work`](RunControl::work).
+/// Shows the progress of runs, and can stop them. Clones share the counters and `stop`.
 #[derive(Clone, Debug, Default)]
 pub struct RunControl {
     /// How many events all runs have handled so far.
@@ -95,6 +101,8 @@ pub struct RunControl {
     pub work: u64,
     /// Set this to stop all runs.
     pub stop: Arc<AtomicBool>,
+    /// Sends every message through the event queue. This is slower, and gives the same results.
+    pub no_fast_path: bool,
 }
 
 /// After this many events, a run reports its progress and checks whether it must stop.
@@ -131,8 +139,9 @@ pub fn simulate<T: Topology, D: Detector>(
     let detector = |(id, settings)| failure_detector(run, &properties, DetectorId(id), settings);
     let mut detectors: Vec<FailureDetector<D>> = (0..).zip(settings).map(detector).collect();
     detectors[0].event_log = run.event_filter.clone().map(|filter| Box::new(EventLog::new(filter)));
-    let mut simulation = Simulation::new(topology, properties, run, detectors);
-    simulation.run(control).then(|| simulation.finish())
+    let state = SimulationState::new(topology, properties, run, detectors, !control.no_fast_path);
+    let mut simulation = Simulation::start(state);
+    simulation.run(control).map(|()| simulation.finish())
 }
 
 fn failure_detector<D: Detector>(
@@ -155,6 +164,7 @@ pub fn footprint<T: Topology, D: Detector>(detector: &D) -> Footprint {
     Footprint {
         node: size_of::<NodeState>()
             + size_of::<T::Node>()
+            + FastPath::BYTES_PER_NODE
             + NodeOrder::BYTES_PER_NODE
             + Scorer::BYTES_PER_NODE,
         pair: FailureDetector::<D>::BYTES_PER_PAIR,
@@ -242,13 +252,8 @@ struct Simulation<'a, T: Topology, D: Detector> {
 }
 
 impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
-    fn new(
-        topology: &'a T,
-        properties: Properties,
-        run: &'a Run<'a>,
-        detectors: Vec<FailureDetector<D>>,
-    ) -> Self {
-        let mut state = SimulationState::new(topology, properties, run, detectors);
+    fn start(mut state: SimulationState<'a, T, D>) -> Self {
+        let SimulationState { topology, run, .. } = state;
         let nodes = (0..run.cluster.nodes())
             .map(|node_index| state.start_node(topology, NodeIndex(node_index)))
             .collect();
@@ -256,8 +261,8 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
         Simulation { topology, nodes, state }
     }
 
-    /// Handles all events. Returns false if the run was stopped.
-    fn run(&mut self, control: &RunControl) -> bool {
+    /// Handles all events. Returns `None` if the run was stopped.
+    fn run(&mut self, control: &RunControl) -> Option<()> {
         let mut reported = Reported::default();
         let mut fault_events = self.state.run.faults.iter();
         let mut next_fault = fault_events.next();
@@ -267,11 +272,17 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
             let next_time = fault_time.min(timer_time);
             // An event in the queue must wait if a fault or a periodic timer is due at the same time.
             if let Some((now, event)) = self.state.next_before(next_time) {
-                self.state.advance(now);
-                self.handle_event(event);
+                if self.state.queue.has_more_at(now) {
+                    self.handle_simultaneous(now, event, &mut reported, control)?;
+                } else {
+                    self.state.advance(now);
+                    if !self.try_fast_path(event) {
+                        self.handle_event(event);
+                    }
+                }
             } else if next_time > self.state.run.end {
                 reported.update(self.state.events, 1.0, control);
-                return true;
+                return Some(());
             } else if let Some((_, fault_event)) = next_fault.filter(|_| fault_time <= timer_time) {
                 self.state.advance(next_time);
                 self.apply_fault_event(fault_event);
@@ -280,14 +291,45 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
                 self.state.advance(next_time);
                 self.ring_timer_expired(node_index, timer);
             }
-            if self.state.events - reported.events >= EVENTS_BETWEEN_REPORTS {
-                let share = self.state.now.seconds() / self.state.run.end.seconds();
-                reported.update(self.state.events, share, control);
-                if control.stop.load(Ordering::Relaxed) {
-                    return false;
-                }
-            }
+            self.report_progress(&mut reported, control)?;
         }
+    }
+
+    /// Handles `first` and all other events that are due `now`. Returns `None` if the run was stopped.
+    #[inline(never)]
+    fn handle_simultaneous(
+        &mut self,
+        now: Time,
+        first: EventOf<T>,
+        reported: &mut Reported,
+        control: &RunControl,
+    ) -> Option<()> {
+        self.state.now = now;
+        self.state.collect_simultaneous(first);
+        while let Some(event) = self.state.next_simultaneous() {
+            self.state.advance(now);
+            if !self.try_fast_path(event) {
+                self.handle_event_out_of_line(event);
+            }
+            self.report_progress(reported, control)?;
+        }
+        Some(())
+    }
+
+    /// Reports the progress from time to time. Returns `None` if the run must stop.
+    #[inline(always)]
+    fn report_progress(&self, reported: &mut Reported, control: &RunControl) -> Option<()> {
+        if self.state.events - reported.events < EVENTS_BETWEEN_REPORTS {
+            return Some(());
+        }
+        reported.update(self.state.events, self.state.share_done(), control);
+        (!control.stop.load(Ordering::Relaxed)).then_some(())
+    }
+
+    /// Handles an event outside the main loop. All callers share one copy of the code.
+    #[inline(never)]
+    fn handle_event_out_of_line(&mut self, event: EventOf<T>) {
+        self.handle_event(event);
     }
 
     #[inline(always)]
@@ -314,16 +356,15 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
                 }
             }
             ScheduledEvent::PeriodicTimer(number) => self.periodic_timer_expired(number),
+            // A paused observer runs its missed checks when it resumes.
             ScheduledEvent::CheckDeadline(detector_id, indices) => {
-                self.state.detectors[detector_id.index()].checks += 1;
-                if !self.state.delay_if_paused(indices.observer, event) {
+                if !self.state.is_paused(indices.observer) {
                     self.state.check_deadline(detector_id, indices);
                     self.notify_observers();
                 }
             }
             ScheduledEvent::CheckTable(detector_id, observer) => {
-                self.state.detectors[detector_id.index()].checks += 1;
-                if !self.state.delay_if_paused(observer, event) {
+                if !self.state.is_paused(observer) {
                     self.state.check_table(detector_id, observer);
                     self.notify_observers();
                 }
@@ -337,7 +378,6 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
     #[cold]
     fn declare_deaths(&mut self, detector_id: DetectorId, observer: NodeIndex) {
         let state = &mut self.state;
-        state.detectors[detector_id.index()].checks += 1;
         if !state.delay_if_paused(observer, ScheduledEvent::DeclareDeaths(detector_id, observer)) {
             state.detectors[detector_id.index()].declare_deaths(&state.node_order, observer, state.now);
             self.notify_observers();
@@ -413,7 +453,7 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
 
     #[inline]
     fn message_arrived(&mut self, channel: u8, in_flight: InFlight<T::Message>) {
-        if self.state.node_states[in_flight.to.as_usize()].is_unimpaired() && self.state.is_fast_path {
+        if self.state.node_states[in_flight.to.as_usize()].is_unimpaired() && self.state.delivers_directly {
             self.process_message(channel, in_flight);
         } else {
             self.message_arrived_with_faults(channel, in_flight);
@@ -426,7 +466,7 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
         let state = &mut self.state;
         let InFlight { sent: PackedTime(sent), from, to, message } = in_flight;
         if state.now >= state.run.count_from {
-            state.node_states[to.as_usize()].count_message(state.now);
+            state.count_load(to, &[state.now], 1);
             state.traffic.delivered[T::message_kind(&message)] += 1;
         }
         let payload_id = T::payload_of(&message);
@@ -486,23 +526,20 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
             let traffic = &mut state.traffic;
             traffic.handled_messages += node_state.message_count;
             traffic.busiest_node_messages = traffic.busiest_node_messages.max(node_state.message_count);
-            traffic.busiest_second_messages =
-                traffic.busiest_second_messages.max(u64::from(node_state.busiest_second));
         }
+        state.traffic.busiest_second_messages = u64::from(state.peak_load.peak);
+        let counted_messages = state.counted_messages();
         state.sum_wait_times();
         let crashed_nodes = state.detectors[0].scorer.open_crashes();
         let observers_by_node: Vec<Vec<NodeId>> =
             crashed_nodes.into_iter().map(|node| state.observers_of(node)).collect();
         let SimulationState { detectors, traffic, events, run, .. } = state;
-        // A detector that runs alone would cause its own checks and all events that are not checks.
-        let shared_events = events - detectors.iter().map(|detector| detector.checks).sum::<u64>();
         let result = |detector: FailureDetector<D>| {
             let event_log = detector.event_log.map_or_else(RecordedEvents::default, |log| log.finish());
             let outcome = detector.scorer.finish(run.end, &observers_by_node);
             let mut digest = outcome.digest;
             traffic.add_to(&mut digest);
-            let events = shared_events + detector.checks;
-            RunResult { outcome, traffic: traffic.clone(), events, event_log, digest }
+            RunResult { outcome, traffic: traffic.clone(), events, counted_messages, event_log, digest }
         };
         detectors.into_iter().map(result).collect()
     }

@@ -37,6 +37,12 @@ impl Time {
         self.since_start().seconds()
     }
 
+    /// The number of the second that this time is in.
+    #[inline]
+    pub const fn second(self) -> u64 {
+        self.0 / Span::SECOND.0
+    }
+
     /// The duration from the start to this time.
     pub const fn since_start(self) -> Span {
         Span(self.0)
@@ -87,8 +93,8 @@ impl Span {
     /// return longer samples.
     pub fn from_seconds(seconds: f64) -> Span {
         let nanos = seconds * 1e9 + 0.5;
-        // The cast turns negative numbers and NaN into 0.
-        Span((nanos as u64).min(Self::LONGEST.0))
+        // NaN becomes 0. Converting to a signed integer is faster.
+        Span(if nanos > 0.0 { nanos.min(Self::LONGEST.0 as f64) as i64 as u64 } else { 0 })
     }
 
     /// The duration in nanoseconds.
@@ -124,7 +130,7 @@ impl Span {
 
     /// Multiplies by a number from 0 to 1.
     pub fn fraction(self, fraction: f64) -> Span {
-        Span((self.0 as f64 * fraction) as u64)
+        Span(((self.0 as i64 as f64 * fraction) as i64).max(0) as u64)
     }
 }
 

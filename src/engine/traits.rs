@@ -8,10 +8,12 @@
 use std::fmt::Debug;
 
 use super::cluster::{Cluster, NodeId};
+use super::exchange::{ClusterView, Exchange, RoundTimes};
 pub use super::fault_effect::{
     BlockedDirection, Degradation, DegradedLinks, FaultEffect, FaultEvent, FaultTarget, NetworkPartition,
     PauseEffect, PauseScope, ResumeOrder,
 };
+use super::network::Sampler;
 pub use super::observers::{Authority, ObserverGroup, Watches};
 pub use super::opinion::{Opinion, SuspicionReason};
 pub use super::outcome::ElectionRole;
@@ -111,6 +113,38 @@ pub trait Topology: Sync {
     fn sends_on_timer(&self, _timer: &Self::Timer) -> bool {
         true
     }
+
+    // The fast path, which is optional. It needs [`Properties::has_exchanges`].
+
+    /// Describes what `on_timer` and `on_message` will do for this timer in each round, and adds the receivers in the
+    /// order of sending. `None` if anything else can happen.
+    fn exchange(
+        &self,
+        _view: &ClusterView<'_, Self::Node>,
+        _timer: Self::Timer,
+        _receivers: &mut Vec<NodeId>,
+    ) -> Option<Exchange> {
+        None
+    }
+
+    /// Rounds of this timer were counted. Returns the timer for the next round, which is `due` then.
+    fn postpone(&self, _node: &mut Self::Node, timer: Self::Timer, _due: Time) -> Self::Timer {
+        timer
+    }
+
+    /// Rounds with a [`protocol_timeout`](Exchange::protocol_timeout) were counted. Called for each of their nodes.
+    fn on_rounds_counted(
+        &self,
+        _node: &mut Self::Node,
+        _context: &mut impl Context<Self>,
+        _rounds: &RoundTimes,
+    ) {
+    }
+
+    /// Orders the timers of a node that expire at the same time. The timer of an exchange needs a rank of its own.
+    fn timer_rank(_timer: &Self::Timer) -> u64 {
+        0
+    }
 }
 
 /// What the engine must know about a topology before the run. The defaults describe members that send heartbeats.
@@ -137,6 +171,8 @@ pub struct Properties {
     /// Whether heartbeats are one-way messages from the subject to its observer. Only these can use several network
     /// channels at once.
     pub supports_channels: bool,
+    /// Whether [`Topology::exchange`] describes the heartbeats.
+    pub has_exchanges: bool,
     /// Whether members elect a leader.
     pub elects_leader: bool,
     /// How fast the nodes that are not members handle messages; `None` if that takes no time.
@@ -162,6 +198,7 @@ pub trait Context<T: Topology + ?Sized> {
     /// Random numbers for `about` at this time.
     fn random_at(&self, purpose: RandomPurpose, about: NodeId, at: Time) -> Random;
     /// Random numbers for `about` at the present time.
+    #[inline]
     fn random_at_this_time(&self, purpose: RandomPurpose, about: NodeId) -> Random {
         self.random_at(purpose, about, self.now())
     }
@@ -193,9 +230,9 @@ pub trait Context<T: Topology + ?Sized> {
     fn unwatch(&mut self, subject: NodeId);
     /// Reports a heartbeat of `subject` that was sent at `sent`.
     fn heartbeat_received(&mut self, subject: NodeId, sent: Time);
-    /// Reports the heartbeats of several members that came in one message, sent at `sent`. `members[i]` says whether
-    /// there was one of member `first + i`.
-    fn heartbeats_received(&mut self, first: u32, members: &[bool], sent: Time);
+    /// Reports the heartbeats of several members that came in one message, sent at `sent`. `members[i]` is not zero if
+    /// there was one of member `first + i`. Numbers are faster than `bool` here.
+    fn heartbeats_received(&mut self, first: u32, members: &[u16], sent: Time);
     /// Reports an answer of `subject`, sent at `sent`, to a request that was sent at `requested_at`.
     fn response_received(&mut self, subject: NodeId, requested_at: Time, sent: Time);
     /// Reports that `subject` did not answer in time, which is certain since `since`.
@@ -310,6 +347,8 @@ pub struct FaultContext {
 pub trait Latency: Debug + Send + Sync {
     /// A random latency.
     fn sample(&self, random: &mut Random) -> Span;
+    /// The fastest way to get the results of `sample`.
+    fn sampler(&self) -> &dyn Sampler;
     /// The probability that the latency is at most `seconds`.
     fn cdf(&self, seconds: f64) -> f64;
     /// The probability that the latency is longer than `seconds`. The default is exact only down to 10⁻¹⁶, so

@@ -5,6 +5,7 @@ use std::fmt;
 use super::constant::Constant;
 use super::{DelayDistribution, DistributionKind};
 use crate::config::{FileLoader, TableReader, default, optional};
+use crate::engine::network::Sampler;
 use crate::engine::rng::Random;
 use crate::engine::time::Span;
 use crate::engine::traits::Latency;
@@ -74,6 +75,15 @@ impl Latency for LatencyDistribution {
         (self.floor + self.distribution.draw(stream)).min(self.cap.unwrap_or(Span::LONGEST))
     }
 
+    fn sampler(&self) -> &dyn Sampler {
+        match &self.distribution {
+            _ if self.floor > Span::ZERO || self.cap.is_some() => self,
+            DistributionKind::Constant(constant) => constant,
+            DistributionKind::LogNormal(log_normal) => log_normal,
+            _ => self,
+        }
+    }
+
     fn cdf(&self, seconds: f64) -> f64 {
         if seconds >= self.limit() {
             return 1.0;
@@ -98,6 +108,12 @@ impl Latency for LatencyDistribution {
 
     fn mean(&self) -> f64 {
         self.capped_mean(f64::INFINITY)
+    }
+}
+
+impl Sampler for LatencyDistribution {
+    fn latency(&self, mut random: Random) -> Span {
+        self.sample(&mut random)
     }
 }
 

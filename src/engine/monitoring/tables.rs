@@ -62,6 +62,18 @@ impl<M> HeartbeatTables<M> {
         self.untrusted.get_mut(&(pair.observer, pair.subject)).expect("the subject is suspected or dead")
     }
 
+    /// The suspected and dead subjects of an observer.
+    pub(super) fn untrusted_of(&self, observer: NodeIndex) -> &[NodeIndex] {
+        self.tables.get(observer.as_usize()).map_or(&[], |table| &table.untrusted)
+    }
+
+    /// Makes the check of a table due.
+    pub(super) fn check_now(&mut self, observer: NodeIndex, now: Time) {
+        if let Some(table) = self.tables.get_mut(observer.as_usize()) {
+            table.next_check = now;
+        }
+    }
+
     /// Cancels all checks of an observer that crashed.
     pub(super) fn observer_crashed(&mut self, observer: NodeIndex) {
         if let Some(table) = self.tables.get_mut(observer.as_usize()) {
@@ -108,7 +120,7 @@ impl<D: Detector> FailureDetector<D> {
         &mut self,
         node_order: &NodeOrder,
         observer: NodeIndex,
-        (first, marked): (u32, &[bool]),
+        (first, marked): (u32, &[u16]),
         (sent, now): (Time, Time),
         schedule_check: impl FnMut(IndexPair, Time),
     ) -> Option<Time> {
@@ -149,15 +161,21 @@ impl<D: Detector> FailureDetector<D> {
         &mut self,
         node_order: &NodeOrder,
         observer: NodeIndex,
-        (first, marked): (u32, &[bool]),
+        (first, marked): (u32, &[u16]),
         arrival: HeartbeatArrival,
         mut schedule_check: impl FnMut(IndexPair, Time),
     ) -> bool {
+        let mut any_marked = false;
         for position in 0..self.tables.tables[observer.as_usize()].untrusted.len() {
             let table = &mut self.tables.tables[observer.as_usize()];
             let subject = table.untrusted[position];
             let number = node_order.node_at(subject).index();
-            if number.checked_sub(first as usize).and_then(|mark| marked.get(mark)) == Some(&true) {
+            if number
+                .checked_sub(first as usize)
+                .and_then(|mark| marked.get(mark))
+                .is_some_and(|mark| *mark != 0)
+            {
+                any_marked = true;
                 table.row.take(&self.policy.detector, number); // Only the `WatchedSubject` counts for now.
                 let pair = IndexPair { observer, subject };
                 if let Some(time) = self.record_heartbeat(
@@ -171,7 +189,7 @@ impl<D: Detector> FailureDetector<D> {
                 }
             }
         }
-        self.restore_trusted(node_order, observer)
+        any_marked && self.restore_trusted(node_order, observer)
     }
 
     /// Moves subjects that are trusted again back to the row. Returns whether there were any.

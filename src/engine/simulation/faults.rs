@@ -9,6 +9,7 @@ use super::state::SimulationState;
 use super::{EventOf, InFlight, ScheduledEvent, Simulation};
 use crate::engine::cluster::NodeId;
 use crate::engine::event_log::{ActiveFault, Event, MessageStep};
+use crate::engine::monitoring::IndexPair;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::node_state::NodeFlag;
 use crate::engine::periodic_timers::PeriodicTimer;
@@ -43,7 +44,7 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
             for detector in &mut state.detectors {
                 detector.partitions.start(fault_id, partition, state.run.cluster, node);
             }
-            state.is_fast_path = false;
+            state.delivers_directly = false;
         }
         // Another crash or pause of the same node changes nothing.
         let has_effect = match (effect, node_index) {
@@ -97,9 +98,9 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
         state.log(Event::FaultEnded(ActiveFault { id: fault_id, node, effect: effect.clone() }));
         match (effect, node.zip(node_index)) {
             (FaultEffect::Crash { .. }, Some((node, node_index))) => self.node_restarted(node, node_index),
-            (FaultEffect::Pause(_), _) => {
-                paused_node.into_iter().for_each(|paused_node| self.process_delayed_events(paused_node))
-            }
+            (FaultEffect::Pause(pause), Some((_, node_index))) => paused_node
+                .into_iter()
+                .for_each(|paused_node| self.resume(node_index, pause.scope, paused_node)),
             (FaultEffect::SlowProcessing(_), Some((_, node_index))) => {
                 state.end_slow_down(node_index, fault_id)
             }
@@ -113,7 +114,7 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
                 for detector in &mut state.detectors {
                     detector.partitions.end(fault_id, state.now);
                 }
-                state.is_fast_path = state.partitions().is_empty() && state.run.event_filter.is_none();
+                state.delivers_directly = state.partitions().is_empty() && state.run.event_filter.is_none();
             }
             (FaultEffect::Degradation(_), _) => state.network.end_degradation(fault_id, node),
             (_, None) => (),
@@ -131,44 +132,50 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
         self.notify_observers();
     }
 
-    fn process_delayed_events(&mut self, paused_node: PausedNode<EventOf<T>>) {
-        let is_urgent = |event: &EventOf<T>, resume_order| match resume_order {
-            ResumeOrder::TimersFirst => matches!(
-                event,
-                ScheduledEvent::CheckDeadline(..)
-                    | ScheduledEvent::CheckTable(..)
-                    | ScheduledEvent::DeclareDeaths(..)
-            ),
-            ResumeOrder::MessagesFirst => {
-                matches!(
-                    event,
-                    ScheduledEvent::Arrival { .. }
-                        | ScheduledEvent::ConnectionRefused(_)
-                        | ScheduledEvent::MessageHandled { .. }
-                )
+    /// A node handles what was due during its pause.
+    fn resume(&mut self, node_index: NodeIndex, scope: PauseScope, paused_node: PausedNode<EventOf<T>>) {
+        let PausedNode { since, resume_order, delayed_events, .. } = paused_node;
+        let (before_checks, mut after_checks): (Vec<_>, Vec<_>) =
+            delayed_events.into_iter().partition(|(_, event)| match event {
+                ScheduledEvent::Arrival { .. }
+                | ScheduledEvent::ConnectionRefused(_)
+                | ScheduledEvent::MessageHandled { .. } => resume_order == ResumeOrder::MessagesFirst,
+                _ => false,
+            });
+        self.handle_delayed_events(before_checks);
+        if scope == PauseScope::Process {
+            self.run_missed_checks(node_index, since);
+        }
+        // Rate-limited declarations run directly after the checks.
+        after_checks.sort_by_key(|(_, event)| !matches!(event, ScheduledEvent::DeclareDeaths(..)));
+        self.handle_delayed_events(after_checks);
+    }
+
+    /// An observer runs the checks that it has missed while it was paused.
+    fn run_missed_checks(&mut self, observer: NodeIndex, paused_since: Time) {
+        for number in 0..self.state.detectors.len() {
+            let SimulationState { detectors, node_order, now, .. } = &mut self.state;
+            let detector_id = detectors[number].id;
+            let subjects = detectors[number].missed_checks(node_order, observer, paused_since, *now);
+            self.handle_event_out_of_line(ScheduledEvent::CheckTable(detector_id, observer));
+            for subject in subjects {
+                let pair = IndexPair { observer, subject };
+                self.handle_event_out_of_line(ScheduledEvent::CheckDeadline(detector_id, pair));
             }
-        };
-        for (due_at, event) in paused_node.into_resume_order(is_urgent) {
+        }
+    }
+
+    fn handle_delayed_events(&mut self, events: Vec<(Time, EventOf<T>)>) {
+        for (due_at, event) in events {
             match event {
                 // It arrived at the host during the pause, so partitions no longer matter.
                 ScheduledEvent::Arrival { channel, in_flight } => {
                     self.message_reached_host(channel, in_flight, due_at)
                 }
                 ScheduledEvent::ConnectionRefused(in_flight) => self.connection_refused(in_flight),
-                event => self.handle_delayed_event(event),
+                event => self.handle_event_out_of_line(event),
             }
         }
-    }
-
-    #[cold]
-    fn handle_delayed_event(&mut self, event: EventOf<T>) {
-        if let ScheduledEvent::CheckDeadline(detector_id, _)
-        | ScheduledEvent::CheckTable(detector_id, _)
-        | ScheduledEvent::DeclareDeaths(detector_id, _) = event
-        {
-            self.state.detectors[detector_id.index()].checks -= 1; // It was counted when it was delayed.
-        }
-        self.handle_event(event);
     }
 
     /// A message arrives while there is a partition, or at a node that does not act as usual.

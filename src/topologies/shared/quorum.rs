@@ -35,8 +35,8 @@ pub struct Vote {
 /// The votes that one observer knows.
 #[derive(Clone, Debug, Default)]
 pub(in crate::topologies) struct QuorumState {
-    /// For each node, who considers it dead, and when that vote expires.
-    votes: BTreeMap<NodeId, BTreeMap<NodeId, Time>>,
+    /// For each node, who considers it dead, and when that vote expires. Sorted by voter.
+    votes: BTreeMap<NodeId, Vec<(NodeId, Time)>>,
     /// The nodes that this observer has declared dead for the cluster.
     declared_dead: BTreeSet<NodeId>,
     /// Whether a timer for [`Quorum::refresh_votes`] is set.
@@ -139,16 +139,24 @@ impl Quorum {
         (voter, expires): (NodeId, Option<Time>),
         Vote { subject, dead }: Vote,
     ) {
-        if !dead && !quorum_state.votes.contains_key(&subject) {
-            return;
-        }
-        let votes = quorum_state.votes.entry(subject).or_default();
-        match expires.filter(|_| dead) {
-            Some(expires) => votes.insert(voter, expires),
-            None => votes.remove(&voter),
+        let votes = match quorum_state.votes.get_mut(&subject) {
+            Some(votes) => votes,
+            None if dead => quorum_state.votes.entry(subject).or_default(),
+            None => return,
         };
+        match (position_of(votes, voter), expires.filter(|_| dead)) {
+            (Ok(position), Some(expires)) => {
+                votes[position].1 = expires;
+                if votes.len() >= self.size as usize {
+                    return; // The usual case: the vote is repeated, and the node is declared dead already.
+                }
+            }
+            (Err(position), Some(expires)) => votes.insert(position, (voter, expires)),
+            (Ok(position), None) => _ = votes.remove(position),
+            (Err(_), None) => (),
+        }
         let quorum_reached = votes.len() >= self.size as usize;
-        let only_lapsed = expires.is_none() && votes.contains_key(&context.me());
+        let only_lapsed = expires.is_none() && position_of(votes, context.me()).is_ok();
         if votes.is_empty() {
             quorum_state.votes.remove(&subject);
         }
@@ -173,18 +181,25 @@ impl Quorum {
     }
 }
 
+#[inline]
+fn position_of(votes: &[(NodeId, Time)], voter: NodeId) -> Result<usize, usize> {
+    votes.binary_search_by_key(&voter, |(other, _)| *other)
+}
+
 impl QuorumState {
     /// The nodes that `voter` considers dead.
     pub(in crate::topologies) fn considered_dead_by(&self, voter: NodeId) -> impl Iterator<Item = NodeId> {
-        let has_vote = move |(_, votes): &(&NodeId, &BTreeMap<NodeId, Time>)| votes.contains_key(&voter);
-        self.votes.iter().filter(has_vote).map(|(subject, _)| *subject)
+        self.votes
+            .iter()
+            .filter(move |(_, votes)| position_of(votes, voter).is_ok())
+            .map(|(subject, _)| *subject)
     }
 
     /// Expired votes, as pairs of subject and voter.
     fn expired_votes(&self, now: Time) -> Vec<(NodeId, NodeId)> {
         let mut expired = Vec::new();
         for (subject, votes) in &self.votes {
-            let old = votes.iter().filter(|(_, expires)| **expires < now);
+            let old = votes.iter().filter(|(_, expires)| *expires < now);
             expired.extend(old.map(|(voter, _)| (*subject, *voter)));
         }
         expired

@@ -1,0 +1,50 @@
+//! A link whose latency and packet loss depend only on the send time.
+
+use super::Sampler;
+use super::degradation::LinkQuality;
+use crate::engine::rng::{Chance, RandomByTime};
+use crate::engine::time::Time;
+
+/// What will happen to the messages of one kind on one link, until a fault changes the link. The results are those of
+/// [`NetworkState::attempt`](super::NetworkState::attempt).
+#[derive(Clone, Copy)]
+pub struct StableLink<'a> {
+    pub(super) sampler: &'a dyn Sampler,
+    pub(super) latency_random: RandomByTime,
+    /// Set while a fault degrades the link.
+    pub(super) quality: Option<LinkQuality>,
+    pub(super) loss: Chance,
+    pub(super) loss_random: RandomByTime,
+    /// Whether a message must wait for earlier ones, as with TCP.
+    pub keeps_order: bool,
+}
+
+impl StableLink<'_> {
+    /// Whether the message that is sent at this time is lost.
+    #[inline(always)]
+    pub fn loses(&self, sent: Time) -> bool {
+        self.loss.is_possible() && self.loss.occurs(self.loss_random.at(sent))
+    }
+
+    /// When the message that is sent at this time arrives, unless it is lost.
+    #[inline(always)]
+    pub fn arrival(&self, sent: Time) -> Time {
+        let latency = self.sampler.latency(self.latency_random.at(sent));
+        sent + self.quality.map_or(latency, |quality| quality.latency(latency))
+    }
+
+    /// When these messages arrive, up to the first one that is lost. Unless `is_exact`, a time may be an upper bound
+    /// within the same second.
+    pub fn arrivals(&self, sent: &[Time], is_exact: bool, arrived: &mut Vec<Time>) {
+        let first_lost =
+            if self.loss.is_possible() { sent.iter().position(|time| self.loses(*time)) } else { None };
+        let sent = &sent[..first_lost.unwrap_or(sent.len())];
+        arrived.clear();
+        arrived.extend_from_slice(sent);
+        match self.quality {
+            Some(_) => arrived.iter_mut().for_each(|time| *time = self.arrival(*time)),
+            None if is_exact => self.sampler.add_latencies(arrived, self.latency_random),
+            None => self.sampler.add_upper_bounds(arrived, self.latency_random),
+        }
+    }
+}
