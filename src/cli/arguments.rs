@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use clap::{Args, Parser, Subcommand, ValueEnum};
 
 use super::error::{CliError, print, stdout};
+use super::incident::IncidentArguments;
 use super::list::ListArguments;
 use super::measure::MeasureArguments;
 use super::report::ReportArguments;
@@ -57,6 +58,8 @@ pub(super) enum Command {
     Report(ReportArguments),
     /// Explain one wrong opinion, or how one crash was detected, event by event
     Why(WhyArguments),
+    /// Explain a real false positive with the logs of the node
+    Incident(IncidentArguments),
     /// Write all events of one run, or a part of it: as JSON lines or for Perfetto
     Trace(Box<TraceArguments>),
     /// Show what theory predicts for a scenario, with formulas; with --run, compare it with the simulation

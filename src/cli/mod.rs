@@ -6,6 +6,7 @@ mod compare;
 mod error;
 mod execution;
 mod explain;
+mod incident;
 mod list;
 mod manual;
 mod measure;
@@ -60,6 +61,7 @@ fn run_command(command: &Command) -> Result<(), CliError> {
         Command::New(arguments) => new::new(arguments),
         Command::Schema(arguments) => schema::schema(arguments),
         Command::Why(arguments) => why::why(arguments),
+        Command::Incident(arguments) => incident::incident(arguments),
         Command::Trace(arguments) => trace::trace(arguments),
         Command::Completions { shell } => manual::completions(*shell),
         Command::Man => manual::man(),

@@ -5,7 +5,7 @@ use super::error::{CliError, print_to_stderr, stdout};
 use super::execution::Execution;
 use crate::engine::digest::Digest;
 use crate::numbers::counted;
-use crate::output::{CellColumns, CellRow, CsvColumns, SweepReport, write_scenario};
+use crate::output::{CellColumns, CellRow, CsvColumns, SweepReport, conditions_notes, write_scenario};
 use crate::report::{DataWriter, Report};
 use crate::runner::{Experiment, Plan, PrecisionGoal};
 
@@ -126,7 +126,8 @@ fn summarise_cells(
     totals.simulations = simulations.iter().sum();
     execution.report_budget(totals.runs, planned, "runs")?;
     let scenario = plan.scenario(0).map_err(CliError::InvalidInput)?;
-    let report = report.finish(&execution.experiment, &scenario, plan.axes());
+    let mut report = report.finish(&execution.experiment, &scenario, plan.axes());
+    report.overview.extend(conditions_notes(&scenario));
     Ok((Report { footer: totals.lines(plan, precision), ..report }, totals))
 }
 

@@ -9,7 +9,7 @@ use super::progress::Progress;
 use super::signals::stop_on_interrupt;
 use crate::engine::outcome::run_outcome::{MAX_WRONG_OPINIONS, Outcome};
 use crate::engine::simulation::RunControl;
-use crate::output::{Incident, IncidentKind};
+use crate::output::{Clock, Incident, IncidentKind};
 use crate::runner::{Plan, RunCost, RunnerError, ScenarioRunner};
 use crate::scenario::Scenario;
 
@@ -27,8 +27,14 @@ pub(super) fn why(arguments: &WhyArguments) -> Result<(), CliError> {
     let replication = arguments.replication;
     let outcome = simulation.simulate(replication, None, &control).ok_or(RunnerError::Interrupted)?;
     let (number, what) = choose_incident(arguments, &outcome.outcome)?;
-    let incident =
-        Incident { scenario: &scenario, replication, number, kind: what, outcome: &outcome.outcome };
+    let incident = Incident {
+        scenario: &scenario,
+        replication,
+        number,
+        kind: what,
+        outcome: &outcome.outcome,
+        clock: Clock(None),
+    };
     let event_filter = Some(incident.event_filter());
     let recorded =
         simulation.simulate(replication, event_filter, &control).ok_or(RunnerError::Interrupted)?;

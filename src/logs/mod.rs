@@ -3,6 +3,7 @@
 //! The format is recognised by the content. Real logs contain damaged lines, so these are skipped and counted. All
 //! times are in seconds. `docs/conditions.md` explains how the logs are interpreted.
 
+mod excerpt;
 mod jvm;
 mod measurements;
 mod pauses;
@@ -16,6 +17,7 @@ mod timestamp;
 use crate::config::FileError;
 use crate::faults::ReplayKind;
 use crate::numbers::counted;
+pub use excerpt::Excerpt;
 pub use measurements::Measurements;
 pub use pauses::{Pause, PauseLog};
 pub use round_trips::{Ping, PingLog};
@@ -65,6 +67,11 @@ pub struct LogEvent {
 }
 
 impl LogEvent {
+    /// When it no longer holds up any heartbeat.
+    pub fn end(&self) -> f64 {
+        self.start.at + self.length + self.delay.unwrap_or_default()
+    }
+
     /// For how long it can hold up a heartbeat.
     pub fn severity(&self) -> f64 {
         self.delay.unwrap_or(self.length)
@@ -97,7 +104,7 @@ impl<T> Log<T> {
         let when = match start.time {
             Some(time) if self.duration > timestamp::DAY => format!("on {time}"),
             Some(time) => format!("at {} {}", time.time_of_day(), time.zone()),
-            None => format!("after {}", crate::numbers::short_duration(start.at)),
+            None => format!("at {} into the log", crate::numbers::short_duration(start.at)),
         };
         let line = start.line.map_or(String::new(), |line| format!(" line {line}"));
         LogEvent {

@@ -3,12 +3,13 @@
 use std::fmt;
 
 use super::leading_number;
+use crate::config::printable;
 
 /// The seconds of a day.
 pub(super) const DAY: f64 = 86_400.0;
 
 /// A time by the wall clock.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq, serde::Serialize)]
 pub struct Timestamp {
     /// Seconds since 1970 in UTC.
     pub unix: f64,
@@ -44,6 +45,17 @@ impl Timestamp {
             let days = f64::from(days_before(year) + months + day - 1);
             (Timestamp { unix: days * DAY + hour * 3600.0 + minute * 60.0 + second - offset, offset }, rest)
         })
+    }
+
+    /// Reads a time from the command line.
+    pub fn parse(text: &str, offset: f64) -> Result<Timestamp, String> {
+        match Timestamp::leading(text.trim(), offset) {
+            Some((time, "")) => Ok(time),
+            _ => Err(format!(
+                "error: `{}` is not a time\n  = write '2024-05-17 03:02:10 +02:00'",
+                printable(text)
+            )),
+        }
     }
 
     /// The time that is this many seconds later.

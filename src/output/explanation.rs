@@ -92,7 +92,8 @@ impl<'a> Explanation<'a> {
         };
         let setup =
             format!("{} The cluster runs {}.", cluster_text(self.scenario), conditions_text(self.scenario));
-        Report { answer, setup, overview: self.blocks(), ..Report::default() }
+        let overview = [super::conditions::long_term_blocks(self.scenario), self.blocks()].concat();
+        Report { answer, setup, overview, ..Report::default() }
     }
 
     /// Whether theory and simulation agree, the claims, and their formulas.

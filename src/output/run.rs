@@ -58,6 +58,7 @@ impl RunReport<'_> {
         let (question, chart) = (self.question(), self.main_chart(timeline));
         let details = if with_details { self.details(timeline, chart.as_ref()) } else { Vec::new() };
         let mut overview = vec![Block::Facts(self.facts())];
+        overview.extend(super::conditions::long_term_blocks(self.scenario));
         if !self.scenario.changed_parameters().is_empty() {
             overview.push(Block::Code(self.scenario.lines_to_paste().join("\n")));
         }

@@ -95,6 +95,11 @@ fn replace_conditions(document: &mut Document, name: &str, kind: ValueKind) -> R
 }
 
 impl Scenario {
+    /// The same cluster in built-in conditions.
+    pub fn in_conditions(&self, name: &str) -> Result<Scenario, String> {
+        self.changed(|document| use_conditions(document, name))
+    }
+
     /// The faults that do not come from the conditions.
     pub fn own_faults(&self) -> &[FaultConfig] {
         let of_conditions = self.conditions.as_ref().map_or(0, |conditions| conditions.faults.len());

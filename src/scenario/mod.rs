@@ -21,8 +21,9 @@ use std::path::Path;
 use serde::Serialize;
 
 use crate::config::{
-    DefaultValue, Diagnostics, Document, FileLoader, FromValue, InputFile, Table, TableDeclaration,
-    TableReader, Value, ValuePosition, ValueType, default, keys_of, optional, printable, read_document,
+    DefaultValue, Diagnostics, Document, FileLoader, FromValue, InputFile, InputFiles, Table,
+    TableDeclaration, TableReader, Value, ValuePosition, ValueType, default, keys_of, optional, printable,
+    read_document,
 };
 use crate::detectors::{DetectorConfig, HeartbeatTiming};
 use crate::engine::cluster::{Cluster, NodeId, NodeRole};
@@ -328,6 +329,18 @@ impl Scenario {
     /// The interval of heartbeats or probes.
     pub fn heartbeat_timing(&self) -> HeartbeatTiming {
         heartbeat_timing_of(&self.topology_model())
+    }
+
+    /// A document with all its values.
+    pub fn to_document(&self) -> Result<Document, String> {
+        Document::parse(&self.name, &self.to_resolved_toml().map_err(|error| error.to_string())?)
+    }
+
+    /// The scenario after a change to its document.
+    fn changed(&self, change: impl FnOnce(&mut Document) -> Result<(), String>) -> Result<Scenario, String> {
+        let mut document = self.to_document()?;
+        change(&mut document)?;
+        Scenario::read(&document, InputFiles::from_files(self.files.clone()))
     }
 
     /// The scenario as TOML with all defaults. Reading it again gives the same scenario.

@@ -21,6 +21,11 @@ pub struct Cause {
     pub share: f64,
 }
 
+/// The false positives of the whole cluster; `None` if they cannot be calculated.
+pub fn false_positives_per_day(scenario: &Scenario) -> Option<Bounds> {
+    Some(Risks::of(scenario, Watch::of(scenario)?)?.rate(&Disturbances::of(scenario)).times(86_400.0))
+}
+
 /// The ways in which a cluster can declare a living node dead.
 #[derive(Clone)]
 pub(super) struct Risks {

@@ -8,6 +8,7 @@ mod detection;
 mod disturbances;
 mod false_positives;
 mod goals;
+mod reconstruction;
 mod replay;
 mod search;
 mod settings;
@@ -15,7 +16,8 @@ mod settings;
 mod tests;
 mod watch;
 
-pub use false_positives::Cause;
+pub use false_positives::{Cause, false_positives_per_day};
 pub use goals::{Bounds, DetectionGoal, FalsePositivesGoal, Goals};
+pub use reconstruction::{ALARM_MARGIN_SECONDS, Reconstruction, Reproduction};
 pub use search::{Candidate, Tuner, Tuning};
 pub use settings::{Setting, Settings};

@@ -241,7 +241,7 @@ fn test_documentation(selection: Selection) {
         commands().filter(|(block, _)| block.is_session()).map(|(_, command)| command.text.clone()).collect();
     let cache = OutputCache::default();
     let results = in_parallel(&blocks, |number, (page, block)| {
-        let folder = CommandFolder::new(page, &format!("pages-{selection:?}/{number}"), &cache);
+        let folder = CommandFolder::new(&format!("pages-{selection:?}/{number}"), &cache);
         match block.is_session() {
             true => test_session(page, block, &folder, selection),
             false => (test_commands(page, block, &folder, selection, &in_sessions), Vec::new()),

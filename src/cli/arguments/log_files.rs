@@ -3,6 +3,7 @@
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
+use std::sync::{Arc, OnceLock};
 
 use clap::Args;
 
@@ -21,6 +22,9 @@ pub(in crate::cli) struct LogFiles {
     /// Measured pauses: a log of Java's garbage collector, or pauses from Prometheus
     #[arg(long, value_name = "FILE")]
     gc: Option<String>,
+    /// The logs are read only once, because they can be large, or pipes.
+    #[arg(skip)]
+    content: Arc<OnceLock<Result<Measurements, String>>>,
 }
 
 impl LogFiles {
@@ -30,11 +34,14 @@ impl LogFiles {
         options.into_iter().filter_map(|(name, file)| Some((name.to_owned(), file.clone()?))).collect()
     }
 
-    pub(in crate::cli) fn read(&self) -> Result<Measurements, String> {
-        Ok(Measurements {
-            pings: self.ping.as_ref().map(|path| read_log(path, PingLog::read)).transpose()?,
-            pauses: self.gc.as_ref().map(|path| read_log(path, PauseLog::read)).transpose()?,
-        })
+    pub(in crate::cli) fn read(&self) -> Result<&Measurements, String> {
+        let read = || {
+            Ok(Measurements {
+                pings: self.ping.as_ref().map(|path| read_log(path, PingLog::read)).transpose()?,
+                pauses: self.gc.as_ref().map(|path| read_log(path, PauseLog::read)).transpose()?,
+            })
+        };
+        self.content.get_or_init(read).as_ref().map_err(String::clone)
     }
 }
 

@@ -18,7 +18,7 @@ pub(in crate::cli) struct Overrides {
     #[arg(long = "in", value_name = "CONDITIONS", conflicts_with_all = ["ping", "gc"])]
     pub(in crate::cli) conditions: Option<String>,
     #[command(flatten)]
-    logs: LogFiles,
+    pub(in crate::cli) logs: LogFiles,
     /// The text of the conditions. It is read only once for all scenarios.
     #[arg(skip)]
     conditions_text: Arc<OnceLock<Result<String, String>>>,

@@ -16,6 +16,7 @@ use crate::engine::time::Time;
 use crate::metrics;
 use crate::metrics::{MetricDifference, RunContributions, RunRecord, ScenarioMetrics};
 use crate::numbers::counted;
+use crate::report::Block;
 use crate::scenario::Scenario;
 
 /// A scenario that is compared, with its results.
@@ -24,6 +25,8 @@ pub struct ComparedScenario {
     pub summary: Summary,
     /// The network and the faults in words.
     conditions: String,
+    /// What its logs contain.
+    notes: Vec<Block>,
     /// What each run contributes to the measures.
     parts: RunContributions,
     /// The crashes of each run.
@@ -60,6 +63,7 @@ impl ComparedScenario {
         ComparedScenario {
             summary: Summary::of(scenario, records),
             conditions: super::setup::conditions_text(scenario),
+            notes: super::conditions_notes(scenario).collect(),
             parts: RunContributions::of(records),
             crashes: records.iter().map(crashes_of).collect(),
         }

@@ -55,6 +55,7 @@ pub fn comparison_report(compared: &[ComparedScenario], command: String) -> Repo
         overview.append(&mut differences);
     }
     overview.extend(charts.next());
+    overview.extend(compared.iter().take(1).flat_map(|first| first.notes.clone()));
     let digests =
         compared.iter().map(|one| (one.summary.name.clone(), format!("digest {}", one.summary.digest)));
     let mut digest = Digest::default();

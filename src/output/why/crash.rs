@@ -4,9 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::repetitions::collapse;
-use super::{
-    Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, event_lines, format_duration, format_time,
-};
+use super::{Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, event_lines, format_duration};
 use crate::engine::cluster::NodeId;
 use crate::engine::event_log::{Event, MessageStep, RecordedEvents, Silence};
 use crate::engine::monitoring::CheckSchedule;
@@ -70,11 +68,13 @@ pub(super) fn explain_crash(
         ),
     };
     IncidentReport {
-        answer: format!("{} crashed at {}. {result}", context.subject(), format_time(crash.at)),
+        answer: format!("{} crashed at {}. {result}", context.subject(), context.clock.format(crash.at)),
         title: format!("{}: crash {} of {total}", incident.run_label(), incident.number),
-        events: collapse(&event_lines::event_lines(context), MAX_EVENT_LINES),
+        events: collapse(&event_lines::event_lines(context), MAX_EVENT_LINES, context.clock),
         explanation: CrashExplanation { crash, context }.conclusion(),
         settings: Vec::new(),
+        lines_to_paste: Vec::new(),
+        clock: context.clock,
         reference: Some(("crash", crash.at)),
     }
 }
@@ -178,7 +178,7 @@ impl CrashExplanation<'_, '_> {
             return format!(
                 "Its observer {} crashed at {}. Another observer, such as a standby monitor, would help.",
                 self.context.name(observer),
-                format_time(down.from)
+                self.context.clock.format(down.from)
             );
         }
         let timeout = scenario.detector_silence().filter(|_| !scenario.detector.is_disabled());

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::repetitions::EventLine;
-use super::{IncidentContext, format_duration, format_time};
+use super::{IncidentContext, format_duration};
 use crate::engine::cluster::{NodeId, Pair};
 use crate::engine::event_log::{
     ActiveFault, Event, MessageInfo, MessageStep, OpinionChange, ROLE_MESSAGE, Silence,
@@ -66,7 +66,7 @@ impl EventDescriber<'_, '_> {
                 if is_direct || !context.is_observer(pair.observer) {
                     return None;
                 }
-                let text = format!("learns that {subject} was alive at {}", format_time(*sent));
+                let text = format!("learns that {subject} was alive at {}", context.clock.format(*sent));
                 ("heartbeat through another node", format!("{} {text}", name(pair.observer)))
             }
             Event::DeclaredDead(pair) => {
@@ -113,7 +113,7 @@ impl EventDescriber<'_, '_> {
                 Some((_, result)) => (result, format!("{sending}: it {}", step_text(result, &to))),
             }
         } else {
-            let sent = format_time(message.sent);
+            let sent = context.clock.format(message.sent);
             (step, format!("the {kind} of {sent} from {from}{over} {}", step_text(step, &to)))
         };
         let key = if is_between {

@@ -1,6 +1,7 @@
 //! Explains a single wrong opinion or a single crash: what happened, and what would have prevented the wrong opinion or
 //! shortened the detection.
 
+mod alarm;
 mod crash;
 mod event_lines;
 mod remedies;
@@ -19,6 +20,7 @@ use crate::engine::network::partitions::Partitions;
 use crate::engine::outcome::run_outcome::{Cause, CrashRecord, Outcome, WrongOpinion, WrongOpinionEnd};
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{DegradedLinks, FaultEffect, Opinion};
+use crate::logs::Timestamp;
 use crate::report::push_wrapped;
 use crate::scenario::Scenario;
 
@@ -35,6 +37,8 @@ pub struct Incident<'a> {
     pub kind: IncidentKind<'a>,
     /// The outcome of the run.
     pub outcome: &'a Outcome,
+    /// How times are written.
+    pub clock: Clock,
 }
 
 /// A wrong opinion or a crash.
@@ -50,7 +54,7 @@ pub enum IncidentKind<'a> {
 type SettingTest<'a> = &'a dyn Fn(&str, &dyn Fn(&Outcome) -> bool) -> bool;
 
 /// The explanation.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Default, Serialize)]
 pub struct IncidentReport {
     /// What happened and why, in one or two sentences.
     pub answer: String,
@@ -58,10 +62,16 @@ pub struct IncidentReport {
     pub explanation: Vec<String>,
     /// Settings that would have helped, in the syntax of `--set`.
     pub settings: Vec<String>,
+    /// The same for the configuration of a real system.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub lines_to_paste: Vec<String>,
     /// Names the run and the incident.
     pub title: String,
     /// The events.
     pub events: Vec<IncidentEvent>,
+    /// When `time_s` is zero.
+    #[serde(rename = "start")]
+    clock: Clock,
     /// What relative times refer to, and its time.
     #[serde(skip)]
     reference: Option<(&'static str, Time)>,
@@ -207,6 +217,7 @@ impl<'a> Incident<'a> {
 /// The data for an explanation.
 struct IncidentContext<'a> {
     scenario: &'a Scenario,
+    clock: Clock,
     observer: Option<NodeId>,
     subject: NodeId,
     /// The events that concern the observer, the subject, or the link between them.
@@ -267,7 +278,16 @@ impl<'a> IncidentContext<'a> {
             position > first || matches!(logged.event, Event::FaultStarted(_) | Event::FaultEnded(_))
         });
         let suspected = suspicion.map(|(suspected, _)| suspected);
-        IncidentContext { scenario, observer, subject, events, periods, suspected, silence }
+        IncidentContext {
+            scenario,
+            clock: incident.clock,
+            observer,
+            subject,
+            events,
+            periods,
+            suspected,
+            silence,
+        }
     }
 
     fn name(&self, node: NodeId) -> String {
@@ -338,6 +358,12 @@ impl IncidentReport {
             page.push_str(if position == 0 { "\nTry:" } else { " or:" });
             page.push_str(&format!(" --set {setting}\n"));
         }
+        if !self.lines_to_paste.is_empty() {
+            page.push_str(&format!("\n{}\n", self.lines_to_paste.join("\n")));
+        }
+        if self.title.is_empty() {
+            return page;
+        }
         page.push('\n');
         push_wrapped(&mut page, "", &self.title);
         let headings = ["time".to_owned(), self.reference.map_or(String::new(), |(name, _)| name.to_owned())];
@@ -368,7 +394,7 @@ impl IncidentReport {
             let milliseconds = ((at.seconds() - reference.seconds()) * 1e3).round() + 0.0;
             format!("{:+.3} s", milliseconds / 1e3)
         });
-        [format_time(at), relative.unwrap_or_default()]
+        [self.clock.format(at), relative.unwrap_or_default()]
     }
 
     /// Formats the report as a JSON object.
@@ -377,9 +403,17 @@ impl IncidentReport {
     }
 }
 
-/// `12.345 s`.
-fn format_time(time: Time) -> String {
-    format!("{:.3} s", time.seconds())
+/// The time by the wall clock at which a run starts, if it replays real events.
+#[derive(Clone, Copy, Debug, Default, Serialize)]
+pub struct Clock(pub Option<Timestamp>);
+
+impl Clock {
+    /// `12.345 s`, or `03:02:12.345` by the wall clock.
+    fn format(self, time: Time) -> String {
+        let Some(start) = self.0 else { return format!("{:.3} s", time.seconds()) };
+        let rounded = start.plus(time.seconds() + 0.0005);
+        format!("{}.{:03}", rounded.time_of_day(), (rounded.unix.fract() * 1e3) as u32)
+    }
 }
 
 /// `420.8 ms`.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{IncidentEvent, format_time};
+use super::{Clock, IncidentEvent};
 use crate::engine::time::Time;
 
 /// A line about an event, before repetitions are collapsed.
@@ -23,10 +23,10 @@ const MIN_REPETITIONS: usize = 4;
 
 /// Collapses repeated patterns. If more than `max_lines` lines remain, collapses all lines between the important ones
 /// instead, and then leaves out lines in the middle.
-pub(super) fn collapse(lines: &[EventLine], max_lines: usize) -> Vec<IncidentEvent> {
-    let mut collapsed = collapse_patterns(lines);
+pub(super) fn collapse(lines: &[EventLine], max_lines: usize, clock: Clock) -> Vec<IncidentEvent> {
+    let mut collapsed = collapse_patterns(lines, clock);
     if collapsed.len() > max_lines {
-        collapsed = collapse_unimportant(lines);
+        collapsed = collapse_unimportant(lines, clock);
     }
     if collapsed.len() > max_lines {
         let omitted = collapsed.len() - max_lines + 1;
@@ -40,7 +40,7 @@ fn event(line: &EventLine) -> IncidentEvent {
     IncidentEvent { at: Some(line.at), text: line.text.clone() }
 }
 
-fn collapse_patterns(lines: &[EventLine]) -> Vec<IncidentEvent> {
+fn collapse_patterns(lines: &[EventLine], clock: Clock) -> Vec<IncidentEvent> {
     let mut collapsed = Vec::new();
     let mut rest = lines;
     while !rest.is_empty() {
@@ -51,7 +51,7 @@ fn collapse_patterns(lines: &[EventLine]) -> Vec<IncidentEvent> {
         let (repeated, after) = rest.split_at(length * repetitions);
         collapsed.extend(repeated[..length].iter().map(event));
         if repetitions > 1 {
-            let until = format_time(repeated[repeated.len() - 1].at);
+            let until = clock.format(repeated[repeated.len() - 1].at);
             let text = match length {
                 1 => format!("and {} more like this, until {until}", repetitions - 1),
                 _ => format!("and the same {} more times, until {until}", repetitions - 1),
@@ -77,7 +77,7 @@ fn repetitions(lines: &[EventLine], length: usize) -> usize {
 }
 
 /// Replaces all lines between two important ones by their number in each group.
-fn collapse_unimportant(lines: &[EventLine]) -> Vec<IncidentEvent> {
+fn collapse_unimportant(lines: &[EventLine], clock: Clock) -> Vec<IncidentEvent> {
     let is_important = |line: &EventLine| line.group.is_empty();
     let mut collapsed = Vec::new();
     for chunk in lines.chunk_by(|one, next| is_important(one) == is_important(next)) {
@@ -88,7 +88,7 @@ fn collapse_unimportant(lines: &[EventLine]) -> Vec<IncidentEvent> {
         let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
         chunk.iter().for_each(|line| *counts.entry(line.group).or_default() += 1);
         let counts: Vec<String> = counts.iter().map(|(group, count)| format!("{count} × {group}")).collect();
-        let text = format!("{}, until {}", counts.join(", "), format_time(chunk[chunk.len() - 1].at));
+        let text = format!("{}, until {}", counts.join(", "), clock.format(chunk[chunk.len() - 1].at));
         collapsed.push(IncidentEvent { at: None, text });
     }
     collapsed
@@ -107,7 +107,8 @@ mod tests {
             text: letter.to_string(),
         };
         let lines: Vec<EventLine> = letters.chars().enumerate().map(line).collect();
-        let texts: Vec<String> = collapse(&lines, max_lines).into_iter().map(|event| event.text).collect();
+        let texts: Vec<String> =
+            collapse(&lines, max_lines, Clock(None)).into_iter().map(|event| event.text).collect();
         texts.join(" ")
     }
 

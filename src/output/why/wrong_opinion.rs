@@ -6,8 +6,8 @@ use super::event_lines::{is_role_of_other, kind_text};
 use super::remedies::{self, Remedy};
 use super::repetitions::collapse;
 use super::{
-    Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, SettingTest, count_text, event_lines,
-    format_duration, format_time,
+    Clock, Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, SettingTest, count_text, event_lines,
+    format_duration,
 };
 use crate::detectors::{in_one_unit, rounded_up};
 use crate::engine::cluster::NodeId;
@@ -47,8 +47,8 @@ pub(super) fn explain_wrong_opinion(
         "{}: wrong opinion {} of {total}, from {} to {}. {ending}",
         incident.run_label(),
         incident.number,
-        format_time(start),
-        format_time(end),
+        context.clock.format(start),
+        context.clock.format(end),
     );
     let reasons = WrongOpinionExplanation { incident, wrong_opinion, context, observer, subject, helps };
     let mut settings = Vec::new();
@@ -57,7 +57,9 @@ pub(super) fn explain_wrong_opinion(
         explanation: reasons.paragraphs(is_false_positive, &mut settings),
         settings,
         title,
-        events: collapse(&event_lines::event_lines(context), MAX_EVENT_LINES),
+        events: collapse(&event_lines::event_lines(context), MAX_EVENT_LINES, context.clock),
+        lines_to_paste: Vec::new(),
+        clock: context.clock,
         reference: reasons.silent_since().map(|since| ("silence", since)),
     }
 }
@@ -113,6 +115,8 @@ impl WrongOpinionExplanation<'_, '_> {
                 settings.push(setting);
                 text
             }
+            // A real outage of one node is over, and no quorum would have helped.
+            (None, _) if self.context.clock.0.is_some() => self.timeout_advice(settings),
             (None, Cause::Partition) if !is_false_positive => return vec![reason],
             (None, Cause::Partition) => format!(
                 "A partition looks like a crash. A quorum helps only if most observers can still reach the node. {} \
@@ -168,7 +172,7 @@ impl WrongOpinionExplanation<'_, '_> {
         let silent_for = format_duration(returned.max(silent_since) - silent_since);
         let text = format!(
             "{observer} next received a heartbeat from {subject} at {}, after {silent_for} of silence",
-            format_time(returned)
+            self.context.clock.format(returned)
         );
         let Some(silence) = context.silence else { return format!("{text}.") };
         // The observer measures its timeout with its own clock.
@@ -220,7 +224,7 @@ impl WrongOpinionExplanation<'_, '_> {
                 "{text} The first wrong opinion was that of {}, which declared {subject} dead at {} (cause: {}). \
                  --wrong-opinion {number} explains it.",
                 context.name(origin.pair.observer),
-                format_time(origin.start),
+                self.context.clock.format(origin.start),
                 origin.cause.name(),
             );
         }
@@ -240,7 +244,7 @@ impl WrongOpinionExplanation<'_, '_> {
                 "{text} {} was the first to suspect {subject}, at {}. A longer timeout there would have prevented it, or a \
                  longer suspicion, so that {subject} can refute it.",
                 context.name(change.pair.observer),
-                format_time(at),
+                self.context.clock.format(at),
             ),
             None => format!("{text} A longer timeout of the first observer would have prevented it."),
         }
@@ -297,7 +301,7 @@ impl WrongOpinionExplanation<'_, '_> {
             return format!(
                 "No message was lost, but a {} that {subject} sent at {} took {}.",
                 kind_text(message.kind),
-                format_time(message.sent),
+                self.context.clock.format(message.sent),
                 format_duration(at - message.sent)
             );
         }
@@ -305,7 +309,7 @@ impl WrongOpinionExplanation<'_, '_> {
             Some((_, message, _)) => format!(
                 "No message was lost or late: {subject} sent no {} before {}, and the timeout had already expired then.",
                 kind_text(message.kind),
-                format_time(message.sent),
+                self.context.clock.format(message.sent),
             ),
             None => format!("No message was lost, but information about {subject} came too late."),
         }
@@ -324,7 +328,7 @@ impl WrongOpinionExplanation<'_, '_> {
         })?;
         Some(format!(
             "No message was lost. At {}, {} learned from {} which monitor is active, and stopped sending heartbeats to {}.",
-            format_time(at),
+            self.context.clock.format(at),
             self.subject,
             self.context.name(node),
             self.observer
@@ -346,11 +350,11 @@ impl WrongOpinionExplanation<'_, '_> {
         match restart.filter(|restart| watched_since.is_none_or(|since| since <= *restart)) {
             Some(restart) => format!(
                 "{subject} had restarted at {}, and {observer} had not received a heartbeat since then.",
-                format_time(restart)
+                self.context.clock.format(restart)
             ),
             None => format!(
                 "{observer} had received no heartbeat from {subject} since it started to watch it at {}.",
-                format_time(watched_since.unwrap_or(Time::ZERO))
+                self.context.clock.format(watched_since.unwrap_or(Time::ZERO))
             ),
         }
     }
@@ -364,7 +368,7 @@ impl WrongOpinionExplanation<'_, '_> {
             "A partition separated {} and {}{}. It blocked {} before the timeout expired.",
             self.observer,
             self.subject,
-            duration_text(partition),
+            duration_text(self.context.clock, partition),
             count_text(self.wrong_opinion.missing.blocked, &common_kind(&blocked)),
         )
     }
@@ -376,7 +380,11 @@ impl WrongOpinionExplanation<'_, '_> {
 
     fn pause(&self) -> String {
         let pause = self.last_pause(self.context.subject);
-        format!("{} could not send, because it was paused{}.", self.subject, duration_text(pause))
+        format!(
+            "{} could not send, because it was paused{}.",
+            self.subject,
+            duration_text(self.context.clock, pause)
+        )
     }
 
     fn observer_paused(&self, settings: &mut Vec<String>) -> String {
@@ -388,7 +396,7 @@ impl WrongOpinionExplanation<'_, '_> {
         let text = format!(
             "{} itself was paused{}{waiting}. {} worked normally.",
             self.observer,
-            duration_text(pause),
+            duration_text(self.context.clock, pause),
             self.subject
         );
         let pause =
@@ -419,7 +427,11 @@ impl WrongOpinionExplanation<'_, '_> {
             if let Some(slow) = context.last_fault(Some(node), start, is_slow)
                 && slow.until > self.last_heartbeat()
             {
-                return format!("{text} {} was slow{}.", context.name(node), duration_text(Some(slow)));
+                return format!(
+                    "{text} {} was slow{}.",
+                    context.name(node),
+                    duration_text(self.context.clock, Some(slow))
+                );
             }
         }
         match context.scenario.topology_properties().capacity {
@@ -433,15 +445,15 @@ impl WrongOpinionExplanation<'_, '_> {
 }
 
 /// ` for 4.2 s, from 10 s to 14.2 s`, as far as it is known.
-fn duration_text(period: Option<&Period>) -> String {
+fn duration_text(clock: Clock, period: Option<&Period>) -> String {
     match period {
         None => String::new(),
-        Some(period) if period.until == Time::NEVER => format!(" from {} on", format_time(period.from)),
+        Some(period) if period.until == Time::NEVER => format!(" from {} on", clock.format(period.from)),
         Some(Period { from, until, .. }) => format!(
             " for {}, from {} to {}",
             format_duration(*until - *from),
-            format_time(*from),
-            format_time(*until)
+            clock.format(*from),
+            clock.format(*until)
         ),
     }
 }

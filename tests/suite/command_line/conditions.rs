@@ -90,3 +90,15 @@ fn wrong_conditions_and_logs_are_refused() {
         assert!(output.code == Some(2) && output.stderr.contains(error), "{}", output.stderr);
     }
 }
+
+#[test]
+fn every_result_names_its_logs_and_what_they_cannot_show() {
+    for command in [&["run"][..], &["explain"], &["compare", "eureka"], &["sweep", "--sweep", "seed=1,2"]] {
+        let output = hbsim_ok(&[command, &["tikv-store"], &LOGS, &SMALL].concat()).stdout;
+        let words = output.split_whitespace().collect::<Vec<_>>().join(" ");
+        assert!(
+            words.contains("as measured in ping.log and gc.log") && words.contains("cannot show"),
+            "{output}"
+        );
+    }
+}

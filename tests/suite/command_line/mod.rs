@@ -5,6 +5,7 @@ mod conditions;
 mod csv_columns;
 mod exit_codes;
 mod explain;
+mod incident;
 mod other_commands;
 mod output_folder;
 mod pairs_table;

@@ -89,15 +89,6 @@ impl Page {
         }
     }
 
-    /// The content of the code block that contains a line with this start.
-    pub(super) fn block_with(&self, start: &str) -> Option<String> {
-        let is_fence = |line: &String| line.trim_start().starts_with("```");
-        let at = self.lines.iter().position(|line| line.starts_with(start))?;
-        let from = self.lines[..at].iter().rposition(is_fence)? + 1;
-        let length = self.lines[from..].iter().position(is_fence)?;
-        Some(self.lines[from..][..length].join("\n") + "\n")
-    }
-
     fn find_blocks(&mut self) {
         let lines = self.lines.clone();
         let mut paragraph: Vec<(usize, &str)> = Vec::new();

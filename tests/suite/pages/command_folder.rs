@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex, OnceLock};
 
-use super::code_block::Page;
 use crate::program::{ProgramOutput, project, run, scratch};
 
 /// Where a file comes from.
@@ -15,12 +14,10 @@ enum Source {
     Command(&'static str),
     /// It is a file or folder of the project.
     Project(&'static str),
-    /// It is the code block of the document that contains a line with this start.
-    Document(&'static str),
 }
 
 /// Files that the commands in the documentation name and readers have.
-const FILES: [(&str, Source); 11] = [
+const FILES: [(&str, Source); 10] = [
     ("my.toml", Source::Command("hbsim new my.toml")),
     ("other.toml", Source::Command("hbsim show ties > other.toml")),
     ("mine.toml", Source::Command("hbsim show kubernetes-node > mine.toml")),
@@ -31,7 +28,6 @@ const FILES: [(&str, Source); 11] = [
     ("gc.log", Source::Project("scenarios/measured/gc.log")),
     ("ping.log", Source::Project("scenarios/measured/ping.log")),
     ("scenarios", Source::Project("scenarios")),
-    ("conditions.toml", Source::Document("[cases.paused]")),
 ];
 
 /// The output of commands that use no files. Each of them runs only once.
@@ -40,15 +36,14 @@ pub(super) struct OutputCache(Mutex<BTreeMap<String, Arc<OnceLock<ProgramOutput>
 
 /// The folder of one code block.
 pub(super) struct CommandFolder<'a> {
-    page: &'a Page,
     folder: PathBuf,
     cache: &'a OutputCache,
 }
 
 impl<'a> CommandFolder<'a> {
     /// Creates an empty folder.
-    pub(super) fn new(page: &'a Page, name: &str, cache: &'a OutputCache) -> CommandFolder<'a> {
-        CommandFolder { page, folder: scratch(name), cache }
+    pub(super) fn new(name: &str, cache: &'a OutputCache) -> CommandFolder<'a> {
+        CommandFolder { folder: scratch(name), cache }
     }
 
     /// Runs a command. `stdout` also contains standard error.
@@ -95,10 +90,6 @@ impl<'a> CommandFolder<'a> {
                     assert_eq!(output.code, Some(0), "{command}: {}", output.stdout);
                 }
                 Source::Project(path) => copy(&project().join(path), &target),
-                Source::Document(line) => {
-                    let text = self.page.block_with(line).expect("the document contains the file");
-                    fs::write(target, text).expect("the file can be written");
-                }
             }
         }
     }
