@@ -117,7 +117,7 @@ async function checkPage(browser, path, view, report) {
   for (const what of await page.evaluate(injectedElements)) fail(`a text is not escaped: ${what}`);
   for (const what of await page.evaluate(elementsOutsideOfThePage)) fail(`too wide: ${what}`);
   if (basename(path).startsWith("report-") && view.scheme === "light") {
-    const bottom = await page.$eval("figure.chart", (chart) => chart.getBoundingClientRect().bottom);
+    const bottom = await page.$$eval("figure.chart", ([first]) => first?.getBoundingClientRect().bottom);
     if (bottom > view.height) fail(`the first chart ends at ${bottom} pixels, below the first screen`);
   }
   await page.screenshot({

@@ -29,7 +29,7 @@ crate::table! {
         /// How many in a row. Each one more tolerates one more loss and delays detection by an interval.
         pub misses: u32 = default(3).at_least(1),
         /// Additional time for a late heartbeat.
-        margin: Span = default(Span::ZERO),
+        pub margin: Span = default(Span::ZERO),
         /// Counts intervals since the last heartbeat, or ticks of a watchdog without one. Not where nodes are probed.
         count_by: Option<MissCounting> = default(MissCounting::Elapsed) => match count_by {
             _ if heartbeats.probe_timeout.is_some() => None,

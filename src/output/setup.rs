@@ -70,6 +70,11 @@ fn rule_text(scenario: &Scenario) -> String {
         DetectorKind::Phi(detector) => format!("at a phi of {}", format_number(detector.threshold)),
         other => format!("by the detector \"{}\"", other.kind()),
     };
+    if let DetectorKind::Misses(detector) = &scenario.detector.kind
+        && detector.margin > Span::ZERO
+    {
+        when += &format!(" and a further {}", span_text(detector.margin));
+    }
     if let CheckSchedule::Scan { interval, .. } | CheckSchedule::Grid(interval) = scenario.detector.check {
         when += &format!(" (checked every {})", span_text(interval));
     }

@@ -44,7 +44,7 @@ impl RunReport<'_> {
             || (properties.relays_opinions && self.scenario.cluster().globals == 0);
         if properties.elects_leader {
             Question::Leader
-        } else if self.has_only("partition") && only_partitions_matter {
+        } else if self.has_only_partitions() && only_partitions_matter {
             Question::Partition
         } else if self.value("undetected") > false_positives {
             Question::Undetected
@@ -117,8 +117,15 @@ impl RunReport<'_> {
     }
 
     fn false_positive_sentence(&self) -> String {
-        if self.value("false_positives") == 0.0 {
-            return "No false positives.".to_owned();
+        let count = self.value("false_positives");
+        if count == 0.0 {
+            // The rare faults of real conditions may not have occurred in so short a time.
+            return match self.scenario.conditions {
+                Some(_) => {
+                    format!("No false positives in {} {}.", self.node_days(), self.scenario.conditions_text())
+                }
+                None => "No false positives.".to_owned(),
+            };
         }
         let cause = match self.main_cause() {
             Some((cause, 1.0)) => format!(", because of {cause}"),
@@ -126,6 +133,10 @@ impl RunReport<'_> {
             None => ", for several reasons".to_owned(),
         };
         match (self.summary.estimate("false_positives_per_node_day"), self.value("false_positives_per_run")) {
+            // A few events say little about a rate.
+            (Some(_), _) if count < 10.0 => {
+                format!("{} occurred in {}{cause}.", counted(count, "false positive"), self.node_days())
+            }
             (Some(rate), _) => {
                 format!("A living node is declared dead {} per node{cause}.", how_often(rate.value))
             }
@@ -167,7 +178,7 @@ impl RunReport<'_> {
 
     fn two_leaders_sentence(&self) -> Option<String> {
         match self.value("two_leaders_s") {
-            0.0 => self.has_only("partition").then(|| "There are never two leaders.".to_owned()),
+            0.0 => self.has_only_partitions().then(|| "There are never two leaders.".to_owned()),
             _ => Some(format!("Two nodes lead at once for {}.", self.time_per_fault("two_leaders_s"))),
         }
     }
@@ -183,7 +194,7 @@ impl RunReport<'_> {
             _ => format!("The cluster has no leader for {}.", self.time_per_fault("leaderless_s")),
         };
         match self.value("unnecessary_elections") {
-            _ if self.has_only("partition") => leaderless,
+            _ if self.has_only_partitions() => leaderless,
             0.0 => format!("{leaderless} No election is unnecessary."),
             count => format!(
                 "{leaderless} {} of the elections start although the leader is alive.",
@@ -195,22 +206,22 @@ impl RunReport<'_> {
     /// A total time per partition or crash if nothing else can cause it, and otherwise as a share of all time.
     pub(super) fn time_per_fault(&self, name: &str) -> String {
         let (total, crashes) = (self.value(name), self.value("crashes"));
-        if self.has_only("partition")
+        if self.has_only_partitions()
             && self.planned_faults() > 0.0
             && !self.scenario.network.can_lose_messages()
         {
             format!("{} per partition", short_duration(total / self.planned_faults()))
-        } else if self.has_only("crash") && crashes > 0.0 && self.value("wrong_opinions") == 0.0 {
+        } else if crashes > 0.0 && self.value("wrong_opinions") == 0.0 {
             format!("{} per crash", short_duration(total / crashes))
         } else {
             format!("{} of the time", percent(total / self.total(|run| run.counted_s)))
         }
     }
 
-    /// Whether there are faults, and all are of this kind.
-    fn has_only(&self, kind: &str) -> bool {
+    /// Whether there are faults, and all are partitions.
+    fn has_only_partitions(&self) -> bool {
         let faults = &self.scenario.faults;
-        !faults.is_empty() && faults.iter().map(FaultConfig::kind).all(|other| other == kind)
+        !faults.is_empty() && faults.iter().map(FaultConfig::kind).all(|kind| kind == "partition")
     }
 
     /// The number of faults that begin after the warm-up, in all runs.

@@ -116,8 +116,7 @@ impl RunReport<'_> {
                 None => format!("none in {runs}"),
             };
         };
-        let watched =
-            format!("{} node-days", short_number(self.total(|run| run.watched_node_s()) / 86_400.0));
+        let watched = self.node_days();
         if count == 0.0 {
             return format!("none in {watched}: {} per node", how_often_at_most(upper_bound(rate)));
         }
@@ -127,6 +126,11 @@ impl RunReport<'_> {
             format_estimate(rate, short_number),
             how_often(count / self.total(|run| run.counted_s) * 86_400.0),
         )
+    }
+
+    /// The time in which false positives could occur.
+    pub(super) fn node_days(&self) -> String {
+        format!("{} node-days", short_number(self.total(|run| run.watched_node_s()) / 86_400.0))
     }
 
     /// The rate that theory gives, where the simulation is too short to show it.

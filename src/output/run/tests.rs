@@ -59,6 +59,14 @@ fn sentences_say_only_what_the_numbers_show() {
         (SMALL, &["detector.check={every='5s'}"], "of silence (checked every 5 s)", "silence."),
         (SMALL, &["faults.0.for=20s"], "until restarted nodes are marked up", "A living node"),
         (shipped("leader"), &["duration=3m"], "Until then, the cluster has no leader.", "per crash"),
+        (
+            SMALL,
+            &["detector={kind='misses',margin='9s'}"],
+            "3 missed heartbeats and a further 9 s.",
+            "heartbeats.",
+        ),
+        (SMALL, &["network.loss=0.03"], " occurred in 0.04", "A living node"),
+        (shipped("kubernetes-readiness"), &[], "node-days on a quiet network.", "No false positives."),
         (SMALL, &["detector.timeout=7s"], "declared dead after 7 s of silence", "2.5 s"),
         (shipped("split-brain"), &[], "5 times per run", "day"),
         (
