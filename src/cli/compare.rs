@@ -32,7 +32,7 @@ pub(super) fn compare(arguments: &CompareArguments) -> Result<(), CliError> {
         false => Summary::table(compared.iter().map(|one| &one.summary)),
     };
     let report = Report { data, ..comparison_report(&compared, execution.experiment.command.clone()) };
-    let reported = execution.write_report(|_| Ok(report.clone()));
+    let reported = execution.write_report(&report);
     // The result is printed even if the report could not be written.
     reported.and(output.print(&report))
 }

@@ -262,11 +262,8 @@ impl<'a> Execution<'a> {
     }
 
     /// Writes the HTML report, if requested.
-    pub(super) fn write_report<R: Into<Report>>(
-        &mut self,
-        page: impl FnOnce(&Execution<'_>) -> Result<R, CliError>,
-    ) -> Result<(), CliError> {
-        self.report.take().map_or(Ok(()), |report| Ok(report.write(&to_html(&page(self)?.into()))?))
+    pub(super) fn write_report(&mut self, report: &Report) -> Result<(), CliError> {
+        self.report.take().map_or(Ok(()), |file| Ok(file.write(&to_html(report))?))
     }
 
     /// Adds the runs and the manifest to the folder of results, and puts it in its place. `facts` go into the manifest.

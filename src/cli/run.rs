@@ -32,7 +32,7 @@ pub(super) fn run(arguments: &RunArguments) -> Result<(), CliError> {
     let results = RunResults::simulate(&mut execution, scenario)?;
     results.finish_folder(&mut execution, output)?;
     let report = results.report(&execution, output.all || output.report.is_some())?;
-    let reported = execution.write_report(|_| Ok(report.clone()));
+    let reported = execution.write_report(&report);
     // The result is printed even if the report could not be written.
     let printed = output.print(&report);
     reported.and(printed).and(results.check_expectations(output.quiet))

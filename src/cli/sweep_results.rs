@@ -47,7 +47,7 @@ impl SweepResults<'_> {
             }
         };
         self.finish_folder(execution, &totals)?;
-        let reported = execution.write_report(|_| Ok(report.clone()));
+        let reported = execution.write_report(&report);
         if self.output.format != OutputFormat::Table && !self.output.quiet {
             print_to_stderr(report.footer.join("\n"));
             if totals.few_runs {

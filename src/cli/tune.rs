@@ -43,7 +43,7 @@ pub(super) fn tune(arguments: &TuneArguments) -> Result<(), CliError> {
         write_tuning(folder, &tuning)?;
         execution.finish_folder([])?;
     }
-    let reported = execution.write_report(|_| Ok(report.clone()));
+    let reported = execution.write_report(&report);
     // The result is printed even if the report could not be written.
     reported.and(match output.format {
         OutputFormat::Json => Ok(write_tuning_json(&tuning, stdout())?),
