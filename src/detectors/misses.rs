@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Advice, HeartbeatTiming, SilenceBeforeSuspicion, SilenceStart, SteadyHeartbeats, SuggestedSetting,
+    TimeoutKey,
 };
 use crate::config::{TableReader, Word, default, optional};
 use crate::engine::monitoring::grid_at_or_after;
@@ -28,7 +29,7 @@ crate::table! {
         /// How many in a row. Each one more tolerates one more loss and delays detection by an interval.
         pub misses: u32 = default(3).at_least(1),
         /// Additional time for a late heartbeat.
-        margin: Span = default(Span::ZERO),
+        pub margin: Span = default(Span::ZERO),
         /// Counts intervals since the last heartbeat, or ticks of a watchdog without one. Not where nodes are probed.
         count_by: Option<MissCounting> = default(MissCounting::Elapsed) => match count_by {
             _ if heartbeats.probe_timeout.is_some() => None,
@@ -250,7 +251,10 @@ impl Advice for Misses {
         })
     }
 
-    fn search_range(&self, _: &dyn Fn(f64) -> String) -> Option<(&'static str, String, String)> {
-        Some(("misses", "1".to_owned(), "12".to_owned()))
+    fn timeout_key(&self) -> TimeoutKey {
+        match (self.probe_timeout, self.count_by) {
+            (None, None | Some(MissCounting::Elapsed)) => TimeoutKey::MissesAndMargin,
+            _ => TimeoutKey::Number { key: "detector.misses", step: 1.0 },
+        }
     }
 }

@@ -57,7 +57,7 @@ const NOT_RUN: [(&str, &str); 18] = [
 ];
 
 /// The start of each command that takes more than a few seconds.
-const LONG: [&str; 3] = ["hbsim compare same-crashes", "hbsim compare systems", "hbsim tune lossy-network"];
+const LONG: [&str; 2] = ["hbsim compare same-crashes", "hbsim compare systems"];
 
 /// Folders with documents, besides the project folder.
 const FOLDERS: [&str; 5] = ["docs", "results", "examples", "benches", "notebooks"];
@@ -241,7 +241,7 @@ fn test_documentation(selection: Selection) {
         commands().filter(|(block, _)| block.is_session()).map(|(_, command)| command.text.clone()).collect();
     let cache = OutputCache::default();
     let results = in_parallel(&blocks, |number, (page, block)| {
-        let folder = CommandFolder::new(page, &format!("pages-{selection:?}/{number}"), &cache);
+        let folder = CommandFolder::new(&format!("pages-{selection:?}/{number}"), &cache);
         match block.is_session() {
             true => test_session(page, block, &folder, selection),
             false => (test_commands(page, block, &folder, selection, &in_sessions), Vec::new()),
