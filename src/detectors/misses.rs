@@ -125,6 +125,11 @@ impl Misses {
         (self.count_by == Some(MissCounting::Ticks)).then(|| self.deadline(&self.start(Time::ZERO)))
     }
 
+    /// Whether it counts the ticks of a watchdog.
+    pub fn counts_ticks(&self) -> bool {
+        self.count_by == Some(MissCounting::Ticks)
+    }
+
     fn missed_time(&self) -> Span {
         self.missed_time_of(self.interval)
     }

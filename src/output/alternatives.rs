@@ -113,7 +113,7 @@ impl Alternatives<'_> {
             (!affected.is_empty()).then(|| format!("{text} ({}).", self.names(&affected)))
         };
         let undetected = warning("undetected", "Some crashes are never detected");
-        let start = if undetected.is_some() { "Elsewhere, a" } else { "A" };
+        let start = if undetected.is_some() { "In the other cases, a" } else { "A" };
         let sentences = [
             warning("stuck_down", "Living nodes stay marked down"),
             undetected,
@@ -130,21 +130,27 @@ impl Alternatives<'_> {
         let criterion = self.false_positives();
         if without.len() == self.all.len() {
             Some("No false positives.".to_owned())
-        } else if !without.is_empty() {
+        } else if !without.is_empty()
+            || self.all.iter().any(|one| one.measures.estimate(criterion.measure).is_none())
+        {
             let others = self.matching(|measures| measures.value("false_positives") > 0.0);
             let fastest = self
                 .extremes(DETECTION, &without)
                 .filter(|_| self.is_choice && self.varies(DETECTION))
                 .map(|[low, _]| {
                     format!(
-                        " The fastest without any takes {} ({}).",
+                        " Of the others, the fastest detects a crash after {} ({}).",
                         short_duration(low.value),
                         self.names(&low.members)
                     )
                 });
+            let worst = self
+                .extremes(RATE, &others)
+                .map(|[_, high]| format!(", up to {} per node", how_often(high.value)));
             Some(format!(
-                "False positives were seen with {}.{}",
+                "False positives were seen with {}{}.{}",
                 self.names(&others),
+                worst.unwrap_or_default(),
                 fastest.unwrap_or_default()
             ))
         } else if criterion.measure == RATE.measure {
@@ -250,7 +256,12 @@ impl Alternatives<'_> {
                 _ => format(value),
             }))
         } else if differ(low.value, high.value) {
-            format!("{} (no clear winner)", range_text(values))
+            let has_intervals = self.all.iter().all(|one| one.measures.replications > 1);
+            format!(
+                "{} ({})",
+                range_text(values),
+                if has_intervals { "no clear winner" } else { "too few runs for a ranking" }
+            )
         } else {
             format!("{} ({})", range_text(values), self.names(&low.members))
         })

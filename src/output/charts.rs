@@ -103,6 +103,7 @@ pub(in crate::output) fn interval_text(estimate: Estimate, format: impl Fn(f64) 
 pub(in crate::output) fn with_margin(estimate: Estimate, format: fn(f64) -> String) -> String {
     let percent = estimate.interval.map(|Interval { low, high }| 50.0 * (high - low) / estimate.value);
     match percent.filter(|percent| percent.is_finite() && *percent >= 0.05) {
+        Some(100.0..) => format!("{} (uncertain)", format(estimate.value)),
         Some(percent) => format!("{} ±{percent:.*} %", format(estimate.value), usize::from(percent < 10.0)),
         None => format(estimate.value),
     }

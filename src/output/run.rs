@@ -19,6 +19,7 @@ use crate::report::chart::Chart;
 use crate::report::{Block, Report, Section};
 use crate::runner::Experiment;
 use crate::scenario::Scenario;
+use crate::statistics::Estimate;
 use answer::Question;
 
 /// The causes of wrong opinions in words, and the measures that count them.
@@ -29,7 +30,7 @@ pub(super) const WRONG_OPINION_CAUSES: [(&str, &str); Cause::ALL.len()] = [
     ("paused observers", "wrong_opinions_observer_pause"),
     ("overload", "wrong_opinions_overload"),
     ("packet loss", "wrong_opinions_loss"),
-    ("start-up", "wrong_opinions_start_up"),
+    ("late first heartbeats", "wrong_opinions_start_up"),
     ("late heartbeats", "wrong_opinions_latency"),
 ];
 
@@ -113,6 +114,11 @@ impl RunReport<'_> {
     /// The value of a measure; zero if there is nothing to measure.
     fn value(&self, name: &str) -> f64 {
         self.summary.value(name)
+    }
+
+    /// False positives per node-day. If nodes stay marked down, a rate would only depend on the duration of the run.
+    fn false_positive_rate(&self) -> Option<Estimate> {
+        self.summary.estimate("false_positives_per_node_day").filter(|_| self.value("stuck_down") == 0.0)
     }
 
     /// The sum over all runs.

@@ -65,6 +65,9 @@ fn rule_text(scenario: &Scenario) -> String {
                 counted(detector.misses.into(), "probe"),
                 span_text(timeout)
             ),
+            None if detector.counts_ticks() => {
+                format!("after {} without a heartbeat", counted(detector.misses.into(), "watchdog tick"))
+            }
             None => format!("after {}", counted(detector.misses.into(), "missed heartbeat")),
         },
         DetectorKind::Phi(detector) => format!("at a phi of {}", format_number(detector.threshold)),

@@ -129,8 +129,13 @@ const MAIN_COLUMNS: [&str; 11] = [
 ];
 
 /// Columns that are added if a count is not zero, with this count. The main columns alone would mislead then.
-const CONDITIONAL_COLUMNS: [(&str, &str); 2] =
-    [("detected_s_mean", "undetected"), ("stuck_down", "stuck_down")];
+const CONDITIONAL_COLUMNS: [(&str, &str); 5] = [
+    ("detected_s_mean", "undetected"),
+    ("stuck_down", "stuck_down"),
+    ("leaderless_s", "leaderless_s"),
+    ("two_leaders_s", "two_leaders_s"),
+    ("split_brain_s", "split_brain_s"),
+];
 
 /// Chooses the columns of a CSV table of measures. It must see all rows first, because it omits empty columns.
 pub struct CsvColumns {

@@ -29,9 +29,9 @@ pub(super) fn chart_text(chart: &Chart) -> String {
     text + &picture
 }
 
-/// The bar for a share of the height of a line. Any share above zero is visible.
+/// The bar for a share of the height of a line. Any share above zero is visible, and so is any share below one.
 fn bar(share: f64) -> char {
-    BARS[((share * 8.0).ceil() as usize).min(8)]
+    BARS[((share * 8.0).ceil() as usize).min(if share < 1.0 { 7 } else { 8 })]
 }
 
 /// Lines with a name each, above a time axis.

@@ -78,7 +78,7 @@ impl ComparedScenario {
             None if others.is_empty() => {
                 "There is only one scenario, so there is nothing to compare.".to_owned()
             }
-            None if count == 0 => "No scenario has a crash that counts.".to_owned(),
+            None if count == 0 => "There are no crashes to detect.".to_owned(),
             None => format!("All scenarios have the same {}.", counted(count as f64, "crash")),
             Some(other) => format!(
                 "The crashes of {} and {} differ, so part of the difference is random.",

@@ -96,10 +96,14 @@ pub(super) fn difference_facts(differences: &[MetricDifference]) -> Vec<(String,
     let by_all = find("detection_all_s_mean").filter(|all| mean.map(values) != Some(values(all)));
     let false_positives = find("false_positives_per_node_day").or_else(|| find("false_positives_per_run"));
     let downtime = find("false_downtime_s").filter(|found| values(found) != (Some(0.0), Some(0.0)));
+    let is_rate = find("false_positives_per_node_day").is_some();
     let facts = [
         ("detection time", mean.and_then(time_text)),
         ("by all observers", by_all.and_then(time_text)),
-        ("false positives", false_positives.and_then(|found| ratio_text(found, "many"))),
+        (
+            if is_rate { "false positives" } else { "false positives per run" },
+            false_positives.and_then(|found| ratio_text(found, "many")),
+        ),
         ("false downtime", downtime.and_then(|found| ratio_text(found, "much"))),
         ("messages", find(MESSAGES.measure).and_then(|found| ratio_text(found, "many"))),
         ("bytes", find(BYTES.measure).and_then(|found| ratio_text(found, "many"))),
@@ -132,7 +136,7 @@ fn ratio_text(found: &MetricDifference, many: &str) -> Option<String> {
     let (value, reference) = (found.value?, found.reference?);
     let interval = found.ratio.and_then(|ratio| ratio.estimate.interval);
     let is_unclear = interval.is_some_and(|Interval { low, high }| low < high && (low..=high).contains(&1.0));
-    let doubt = if is_unclear { ", which can be chance" } else { "" };
+    let doubt = if is_unclear { ", which may be due to chance" } else { "" };
     Some(match (value, reference, interval) {
         (0.0, 0.0, _) => "none in either".to_owned(),
         (0.0, ..) => format!("none instead of some{doubt}"),

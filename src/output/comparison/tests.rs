@@ -117,7 +117,7 @@ fn differences_are_given_with_their_uncertainty() {
         (&slow, &mirrored, "false positives no measurable difference (0."),
         (&slow, &slow, "detection time the same false positives the same"),
         (&none, &none, "false positives none in either"),
-        (&none, &one, "false positives some instead of none, which can be chance"),
+        (&none, &one, "false positives some instead of none, which may be due to chance"),
         (&slow, &none, "false positives none instead of some false downtime"),
         (&slow, &vec![run(&[0, 0]); 10], "not comparable, because some crashes are never detected"),
         (&vec![run(&[5000])], &vec![run(&[3500])], "detection time 1.5 s earlier (no interval)"),

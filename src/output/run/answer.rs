@@ -60,7 +60,13 @@ impl RunReport<'_> {
     pub(super) fn answer(&self, question: Question) -> String {
         let (detection, false_positives) = (self.detection_sentence(), Some(self.false_positive_sentence()));
         let sentences = match question {
-            Question::Leader => vec![self.two_leaders_sentence(), detection, Some(self.elections_sentence())],
+            Question::Leader
+                if !self.has_only_partitions()
+                    && self.value("unnecessary_elections") > 0.5 * self.value("elections") =>
+            {
+                vec![self.elections_sentence(), self.two_leaders_sentence(), detection]
+            }
+            Question::Leader => vec![self.two_leaders_sentence(), detection, self.elections_sentence()],
             Question::Partition => vec![Some(self.partition_sentence()), false_positives],
             Question::FalsePositives => vec![false_positives, detection],
             Question::Spread => vec![self.spread_sentence(), false_positives],
@@ -99,9 +105,10 @@ impl RunReport<'_> {
             }
             (_, 0.0, None) => format!("A crash is detected after {mean} on average; the slowest took {max}."),
             _ => format!(
-                "{} of {crashes} {} never detected. The others are detected after {mean} on average.",
+                "{} of {crashes} {} never detected{}. The others are detected after {mean} on average.",
                 format_number(undetected),
                 if undetected == 1.0 { "is" } else { "are" },
+                if self.value("missed") == undetected { ", because the node restarts first" } else { "" },
             ),
         })
     }
@@ -132,13 +139,13 @@ impl RunReport<'_> {
             Some((cause, _)) => format!(", mostly because of {cause}"),
             None => ", for several reasons".to_owned(),
         };
-        match (self.summary.estimate("false_positives_per_node_day"), self.value("false_positives_per_run")) {
+        match (self.false_positive_rate(), self.value("false_positives_per_run")) {
             // A few events say little about a rate.
             (Some(_), _) if count < 10.0 => {
                 format!("{} occurred in {}{cause}.", counted(count, "false positive"), self.node_days())
             }
             (Some(rate), _) => {
-                format!("A living node is declared dead {} per node{cause}.", how_often(rate.value))
+                format!("A false positive occurs {} per node{cause}.", how_often(rate.value))
             }
             (None, 1.0) => format!("A living node is declared dead once per run{cause}."),
             (None, times) => {
@@ -160,14 +167,15 @@ impl RunReport<'_> {
             return "No observer considers a node dead during a partition.".to_owned();
         }
         if self.value("false_positives") == 0.0 {
-            return "Single observers consider living nodes dead, but the cluster does not act.".to_owned();
+            return "Individual observers consider living nodes dead, but the cluster does not act."
+                .to_owned();
         }
         // When a partition ends, two nodes can mark each other down for a moment even with a quorum.
         let is_split =
             self.value("split_brain_s") > 0.1 * self.value("wrong_opinion_s_mean") * self.planned_faults();
         match is_split {
             true => format!(
-                "Both sides mark each other down for {}: a split brain.",
+                "The two sides mark each other down for {}: a split brain.",
                 self.time_per_fault("split_brain_s")
             ),
             false => {
@@ -183,8 +191,10 @@ impl RunReport<'_> {
         }
     }
 
-    fn elections_sentence(&self) -> String {
+    fn elections_sentence(&self) -> Option<String> {
         let leaderless = match self.value("leaderless_s") {
+            // An isolated leader still counts as a leader, although the others cannot reach it.
+            0.0 if self.has_only_partitions() => return None,
             0.0 => "The cluster always has a leader.".to_owned(),
             _ if self.time_per_fault("leaderless_s")
                 == format!("{} per crash", short_duration(self.value("detection_s_mean"))) =>
@@ -193,14 +203,14 @@ impl RunReport<'_> {
             }
             _ => format!("The cluster has no leader for {}.", self.time_per_fault("leaderless_s")),
         };
-        match self.value("unnecessary_elections") {
+        Some(match self.value("unnecessary_elections") {
             _ if self.has_only_partitions() => leaderless,
             0.0 => format!("{leaderless} No election is unnecessary."),
             count => format!(
-                "{leaderless} {} of the elections start although the leader is alive.",
+                "{} of the elections start although the leader is alive. {leaderless}",
                 percent(count / self.value("elections"))
             ),
-        }
+        })
     }
 
     /// A total time per partition or crash if nothing else can cause it, and otherwise as a share of all time.
@@ -219,7 +229,7 @@ impl RunReport<'_> {
     }
 
     /// Whether there are faults, and all are partitions.
-    fn has_only_partitions(&self) -> bool {
+    pub(super) fn has_only_partitions(&self) -> bool {
         let faults = &self.scenario.faults;
         !faults.is_empty() && faults.iter().map(FaultConfig::kind).all(|kind| kind == "partition")
     }

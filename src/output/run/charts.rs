@@ -125,12 +125,13 @@ impl RunReport<'_> {
         let lengths = self.chart_data.lengths();
         let points = cumulative_steps(&lengths);
         let ([min, _], [max, _]) = (*points.first()?, *points.last()?);
-        let [median, _] = *points.iter().find(|[_, share]| *share >= 0.5)?;
+        let [median, share] = *points.iter().find(|[_, share]| *share >= 0.5)?;
         let ended = lengths.iter().map(|(_, count)| *count as f64).sum();
         // If many never end, the others say little.
         (differ(min, max) && ended > 10.0 * self.chart_data.without_end as f64).then(|| Chart {
             title: format!(
-                "Half of the wrong opinions end within {}; the longest lasted {}",
+                "{} of the wrong opinions end within {}; the longest lasted {}",
+                percent(share),
                 short_duration(median),
                 short_duration(max)
             ),

@@ -33,7 +33,11 @@ impl RunReport<'_> {
                     format!("{} node-seconds per run{reason}", per_run(total))
                 }),
             ),
-            ("split brain", if_any("split_brain_s", &|_| self.time_per_fault("split_brain_s"))),
+            (
+                "split brain",
+                if_any("split_brain_s", &|_| self.time_per_fault("split_brain_s"))
+                    .filter(|_| !scenario.topology_properties().elects_leader),
+            ),
             ("elections", if_any("elections", &|total| format!("{} per run", per_run(total)))),
             (
                 "unmonitored",
@@ -100,7 +104,7 @@ impl RunReport<'_> {
 
     fn false_positive_fact(&self) -> String {
         let count = self.value("false_positives");
-        let Some(rate) = self.summary.estimate("false_positives_per_node_day") else {
+        let Some(rate) = self.false_positive_rate() else {
             let runs = counted(self.runs(), "run");
             return match self.summary.estimate("false_positives_per_run").filter(|_| count > 0.0) {
                 Some(per_run)
@@ -120,11 +124,18 @@ impl RunReport<'_> {
         if count == 0.0 {
             return format!("none in {watched}: {} per node", how_often_at_most(upper_bound(rate)));
         }
-        format!(
-            "{} in {watched}: {} per node-day; in the whole cluster {}",
+        let per_node = format!(
+            "{} in {watched}: {} per node-day",
             format_number(count),
-            format_estimate(rate, short_number),
-            how_often(count / self.total(|run| run.counted_s) * 86_400.0),
+            format_estimate(rate, short_number)
+        );
+        // Where many occur at once, a rate for the cluster would suggest that they are evenly spread.
+        if self.has_only_partitions() || self.wrong_opinions_over_time().is_some() {
+            return per_node;
+        }
+        format!(
+            "{per_node}; in the whole cluster {}",
+            how_often(count / self.total(|run| run.counted_s) * 86_400.0)
         )
     }
 

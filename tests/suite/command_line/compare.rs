@@ -34,7 +34,7 @@ fn different_crashes_are_reported_even_with_quiet() {
         "The crashes of timeout-or-misses and first differ, so part of the difference is random.\n"
     );
     let without = hbsim_ok(&["compare", "first", "pull", "--set", "faults=[]", "--replications", "2", "-q"]);
-    assert!(without.stdout.contains("No scenario has a crash that counts.\n"), "{}", without.stdout);
+    assert!(without.stdout.contains("There are no crashes to detect.\n"), "{}", without.stdout);
     assert_eq!(without.stderr, "");
 }
 
