@@ -121,10 +121,13 @@ fn check(system: &str, nodes: u32, conditions: &str, (detect, per_month): (f64, 
         .times(1.0 / MONTHS);
 
     let crashed = if nodes <= 5 { "leader" } else { "random:1" };
-    let (every, length, latest) = (4.0137 * detect, 2.0 * detect, 600.0 + detect);
+    // An observer of Akka waits longer after its own start, until it has learned the intervals.
+    let (start, distance) =
+        if system == "akka-cluster" { (100.0 * detect, 16.0137) } else { (600.0, 4.0137) };
+    let (every, length, latest) = (distance * detect, 2.0 * detect, start + detect);
     changes.extend([
-        format!("faults=[{{kind='crash',nodes='{crashed}',at={{between=['600s','{latest}s']}},every='{every:.3}s',for='{length}s'}}]"),
-        format!("duration={:.0}s", 599.0 + 50.0 * every),
+        format!("faults=[{{kind='crash',nodes='{crashed}',at={{between=['{start}s','{latest}s']}},every='{every:.3}s',for='{length}s'}}]"),
+        format!("duration={:.0}s", start - 1.0 + 50.0 * every),
         "replications=10".to_owned(),
     ]);
     let detection = simulate(system, file, &changes, "detection_s_p99");
