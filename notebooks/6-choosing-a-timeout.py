@@ -109,6 +109,7 @@ titled(rate_limit + points, "A few more messages prevent many false positives", 
 # %%
 expect(chosen.interval_s, about=1.4)
 expect(chosen.timeout_s, about=9.9)
+expect(7 * chosen.interval_s, about=9.8)
 
 # %% [markdown]
 # The result is an interval of 1.4 s, as calculated. The timeout is 9.9 s and not 9.8 s. That would be *exactly* seven
