@@ -10,6 +10,9 @@ use crate::config::printable;
 const ASSUMED_GAP_SECONDS: f64 = 10.0;
 /// Times are rounded to milliseconds.
 const TOLERANCE_SECONDS: f64 = 0.001;
+/// Long pauses with less time between them count as one.
+const MIN_GAP_SECONDS: f64 = 0.002;
+const LONG_PAUSE_SECONDS: f64 = 0.1;
 /// The cause of a safepoint that has no name.
 const SAFEPOINT: &str = "safepoint";
 
@@ -227,6 +230,15 @@ fn without_duplicates(mut pauses: Vec<Pause>) -> Vec<Pause> {
             kept.cause.clone_from(&next.cause);
         }
         true
+    });
+    // A thread may not get to send a heartbeat between two long pauses that follow each other at once.
+    pauses.dedup_by(|next, kept| {
+        let gap = next.start.at - kept.start.at - kept.length;
+        let joins = gap < MIN_GAP_SECONDS && kept.length.min(next.length) > LONG_PAUSE_SECONDS;
+        if joins {
+            kept.length += (gap + next.length).max(0.0);
+        }
+        joins
     });
     pauses
 }

@@ -8,9 +8,14 @@ use crate::numbers::{counted, short_duration};
 /// A reply is slow if it takes this much longer than the median.
 const SLOW_SECONDS: f64 = 0.05;
 
-/// A lossy period has at least this many separate losses, at most this far apart.
+/// Losses are a lossy period if chance would bring them so close together in fewer than this share of all logs.
+const MAX_CHANCE: f64 = 0.001;
+/// So are at least this many separate losses, at most this far apart.
 const LOSSES_OF_A_PERIOD: usize = 6;
 const MAX_SECONDS_BETWEEN_LOSSES: f64 = 60.0;
+
+/// With pings this far apart, a single loss can hide an outage that matters.
+const COARSE_SECONDS: f64 = 5.0;
 
 /// The packet loss in one direction. A ping travels both ways.
 pub(super) fn one_way_loss(lost: usize, replies: usize) -> f64 {
@@ -88,11 +93,12 @@ impl PingLog {
         (outages.iter().map(event).collect(), others.iter().map(|lost| lost.len()).sum())
     }
 
-    /// The periods in which losses are ten times as frequent as on average, each with the number of its single losses.
+    /// The periods in which losses are much more frequent than on average, each with the number of its single losses.
     /// The average would hide that these often coincide.
     pub(super) fn lossy_periods(&self) -> Vec<(LogEvent, usize)> {
         let (losses, interval) = (self.losses().collect::<Vec<_>>(), self.interval());
-        let max_distance = (self.duration / losses.len() as f64 / 10.0).min(MAX_SECONDS_BETWEEN_LOSSES);
+        let mean_distance = self.duration / losses.len() as f64;
+        let max_distance = (mean_distance / 10.0).min(MAX_SECONDS_BETWEEN_LOSSES);
         let event = |period: &[&[Ping]]| {
             let start = period[0][0].sent;
             let length = period[period.len() - 1][0].sent.at - start.at + interval;
@@ -102,8 +108,24 @@ impl PingLog {
             let single_losses = period.iter().filter(|lost| lost.len() == 1).count();
             (LogEvent { loss: Some(one_way_loss(period.len(), replies)), ..event }, single_losses)
         };
-        let periods = losses.chunk_by(|a, b| b[0].sent.at - a[0].sent.at < max_distance);
-        periods.filter(|period| period.len() >= LOSSES_OF_A_PERIOD).map(event).collect()
+        let distance = |earlier: &[Ping], later: &[Ping]| later[0].sent.at - earlier[0].sent.at;
+        let mut periods = Vec::new();
+        for group in losses.chunk_by(|a, b| distance(a, b) < mean_distance / 2.0) {
+            let dense = group.chunk_by(|a, b| distance(a, b) < max_distance);
+            let dense: Vec<_> = dense.filter(|period| period.len() >= LOSSES_OF_A_PERIOD).collect();
+            // An upper bound of the Poisson probability that this many losses follow any loss so soon.
+            let expected = distance(group[0], group[group.len() - 1]) / mean_distance;
+            let chance =
+                (1..group.len()).fold(losses.len() as f64, |chance, count| chance * expected / count as f64);
+            let are_most_dense = 2 * dense.iter().map(|period| period.len()).sum::<usize>() >= group.len();
+            let single_losses = group.iter().filter(|lost| lost.len() == 1).count();
+            if single_losses >= 3 && chance < MAX_CHANCE && !are_most_dense {
+                periods.push(event(group));
+            } else {
+                periods.extend(dense.into_iter().map(event));
+            }
+        }
+        periods
     }
 
     /// At most `limit` slow replies, and the latencies of all other replies in ascending order.
@@ -146,11 +168,34 @@ impl PingLog {
             count => format!(" Losses were frequent in {}.", counted(count as f64, "period")),
         };
         format!(
-            "{} pings in {}. {losses}{periods} Round trip: p50 {}, max {}.",
+            "{} pings in {}. {losses}{periods} Round trip: p50 {}, max {}.{}",
             self.entries.len(),
             short_duration(self.duration),
             short_duration(self.usual_round_trip()),
             short_duration(self.round_trips().fold(0.0, f64::max)),
+            self.warnings(),
         )
+    }
+
+    /// What the log may hide. Each sentence starts with a space.
+    fn warnings(&self) -> String {
+        let (interval, mut text) = (self.interval(), String::new());
+        let gaps = self
+            .entries
+            .iter()
+            .filter(|ping| ping.round_trip.is_some_and(|time| ping.interval > 2.0 * interval + time + 1.0));
+        if let Some(gap) = gaps.map(|ping| ping.interval).reduce(f64::max) {
+            text += &format!(
+                " Warning: no ping was sent for {}. That is not replayed; if the machine was paused, the timeout must be longer.",
+                short_duration(gap)
+            );
+        }
+        if interval >= COARSE_SECONDS && self.losses().any(|lost| lost.len() == 1) {
+            text += &format!(
+                " Warning: a failed probe counts as one lost packet, but may be an outage of up to {}.",
+                short_duration(2.0 * interval)
+            );
+        }
+        text
     }
 }

@@ -151,7 +151,7 @@ fn read_filters(value: &Value, filters: &mut Vec<Formula>, diagnostics: &Diagnos
 fn add_argument(argument: &str, raw_axes: &mut Vec<RawAxis>, diagnostics: &Diagnostics) {
     let key = SourceLocation::Argument(format!("--sweep {argument}").into());
     let Some((path, text)) = argument.split_once('=') else {
-        let help = format!("write --sweep path=values, such as --sweep topology.interval=1s,2s,5s");
+        let help = "write --sweep path=values, such as --sweep topology.interval=1s,2s,5s".to_owned();
         return diagnostics.add(&key, "`=` is missing", Some(help));
     };
     match parse_path(path).and_then(|steps| Ok((steps, values_of_argument(text, &key)?))) {

@@ -25,7 +25,9 @@ pub(super) fn rate_of_series(log: &Replay, watch: &Watch, loss: f64) -> f64 {
         };
         let series;
         (series, rest) = rest.split_at(rest.iter().take_while(continues).count());
-        if series.len() > 1 && series.iter().any(|event| event.kind != ReplayKind::Pause) {
+        // A node that sends a heartbeat after each pause is never silent for several of them.
+        let can_add_up = !watch.catches_up || series.iter().any(|event| event.kind != ReplayKind::Pause);
+        if series.len() > 1 && can_add_up {
             let times =
                 (0_u32..).map(|step| first.at.seconds() + watch.gap * (f64::from(step) / PHASES - 2.0));
             silences += times

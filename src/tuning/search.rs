@@ -101,8 +101,11 @@ pub struct Tuner {
     /// The simulated size of a message.
     message_bytes: Option<f64>,
     /// The settings that were read, by their positions; `None` if they are invalid.
-    trials: RefCell<BTreeMap<(usize, usize), Option<Rc<Trial>>>>,
+    trials: RefCell<BTreeMap<Positions, Option<Rc<Trial>>>>,
 }
+
+/// The positions of an interval and a timeout among all that are searched.
+type Positions = (usize, usize);
 
 /// A setting, prepared for calculations.
 struct Trial {

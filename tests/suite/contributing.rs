@@ -11,7 +11,8 @@ const RECIPES: [(&str, &str); 2] =
     [("CONTRIBUTING.md", "Adding a topology"), ("docs/architecture.md", "How to add something")];
 
 /// What a build needs of the project.
-const SOURCES: [&str; 5] = ["Cargo.toml", "Cargo.lock", "src", "scenarios", "tests/suite/main.rs"];
+const SOURCES: [&str; 6] =
+    ["Cargo.toml", "Cargo.lock", "src", "scenarios", "examples/own_detector.rs", "tests/suite/main.rs"];
 
 /// Follows the recipes: `rust` goes into the file named last before it, as a new file or as a line of the list there.
 /// Returns the commands.

@@ -141,7 +141,6 @@ fn check(system: &str, nodes: u32, conditions: &str, (detect, per_month): (f64, 
         text(&recommendation["timeout"]),
         short_number(detection.value),
     );
-    print!("{row}");
     (row, detection.low < detect && rate.low < per_month)
 }
 

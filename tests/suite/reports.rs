@@ -54,7 +54,7 @@ fn report_of_a_run() {
         &[
             "small",
             "How often is a living node declared dead?",
-            "A living node is declared dead ",
+            "A false positive occurs ",
             "<figure",
             "detection time",
             "Is it small?",

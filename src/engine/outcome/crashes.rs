@@ -52,7 +52,7 @@ impl OpenCrash {
 
     pub(super) fn marked_down(&mut self, now: Time) {
         if let Some(since) = self.marked_up_since.take() {
-            self.marked_up_for = self.marked_up_for + (now - since);
+            self.marked_up_for += now - since;
         }
     }
 }

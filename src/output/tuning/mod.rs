@@ -2,6 +2,8 @@
 
 mod data;
 
+use std::collections::BTreeSet;
+
 pub use data::{write_tuning, write_tuning_json};
 
 use crate::metrics::Statistic;
@@ -71,11 +73,14 @@ fn answer(tuning: &Tuning) -> String {
     let (detection, false_positives) = goals_of(tuning);
     if chosen.meets(goals) {
         let why = match (goals.detection, goals.false_positives) {
-            (Some(_), Some(_)) => "That meets both goals with the fewest messages.",
+            (Some(_), Some(_)) => "That meets both goals with the fewest messages.".to_owned(),
             (Some(_), None) => {
-                "That is fast enough with the fewest messages, but false positives have no goal."
+                format!(
+                    "That is fast enough, but false positives ({}) have no goal: add --false-positives.",
+                    rate_text(tuning, chosen.false_positives.value)
+                )
             }
-            (None, _) => "That is the shortest timeout that meets the goal.",
+            (None, _) => "That is the shortest timeout that meets the goal.".to_owned(),
         };
         // Only an estimate is known of the current detection time if that needs a simulation.
         let is_fine =
@@ -214,6 +219,10 @@ fn reasons(tuning: &Tuning) -> Vec<String> {
         sentences
             .push(format!("With an interval of {}, {reason}.", format_seconds(cheaper.interval.seconds())));
     }
+    if tuning.scenario.topology_properties().detects_failures_itself() {
+        sentences
+            .push("With SWIM, the rate of false positives is an estimate and not an upper limit.".to_owned());
+    }
     let warnings = tuning.scenario.traps().into_iter().map(|trap| format!("Warning: {trap}."));
     [sentences.join(" ")].into_iter().chain(warnings).collect()
 }
@@ -263,11 +272,17 @@ fn options(tuning: &Tuning) -> Vec<String> {
             short_duration(slower.detection.high),
             how(slower)
         )),
-        None => paragraphs.push("No permitted timeout is shown to avoid them.".to_owned()),
+        None => paragraphs.push(
+            "No permitted timeout is shown to avoid them. A value that is given with --set is not varied."
+                .to_owned(),
+        ),
     }
     if let Some((without, cause)) = tuning.without_cause.as_ref().zip(chosen.causes.first()) {
         paragraphs.push(format!("Option: avoid {}, and use {}.", cause.name, how(without)));
     }
+    let named = [chosen].into_iter().chain(&tuning.slower).chain(&tuning.without_cause);
+    let traps: BTreeSet<String> = named.flat_map(|candidate| candidate.setting.scenario.traps()).collect();
+    paragraphs.extend(traps.iter().map(|trap| format!("Warning: {trap}.")));
     paragraphs
 }
 

@@ -125,6 +125,13 @@ fn a_budget_ends_a_run_with_the_finished_replications() {
 }
 
 #[test]
+fn a_budget_does_not_replace_finished_results_by_fewer_runs() {
+    let out = scratch("run-budget-finished").join("out");
+    let complete = run_first(&["--out", utf8(&out)]).stdout;
+    assert_eq!(run_first(&["--out", utf8(&out), "--budget", "1ns"]).stdout, complete);
+}
+
+#[test]
 fn traffic_adds_a_table_to_the_output_folder() {
     let out = scratch("run-traffic").join("out");
     let without_folder = hbsim(&["run", "first", "--traffic"]);

@@ -66,6 +66,7 @@ fn goals_that_are_not_shown_are_not_met() {
             "heartbeats in a row",
         ),
         ("swim --nodes 10 --detect max<1m --over topology.interval=1s", "no simulation shows a maximum"),
+        ("kubernetes-node --detect 30s --false-positives 1/week", "HTTP/2"),
         ("kubernetes-node --detect 2s", "The fastest setting that was found needs"),
     ] {
         let output = tune(arguments);
@@ -127,5 +128,47 @@ fn invalid_searches_are_rejected() {
     ] {
         let output = tune(arguments);
         assert!(output.code == Some(2) && output.stderr.contains(message), "{arguments}\n{}", output.stderr);
+    }
+}
+
+#[test]
+fn events_of_a_log_that_come_close_together_are_not_averaged_away() {
+    let pings = |is_lost: fn(u32) -> bool| -> String {
+        let reply = |number| {
+            format!(
+                "[{}.000500] 64 bytes from 192.0.2.1: icmp_seq={number} ttl=57 time=0.5 ms\n",
+                1_700_000_000 + number
+            )
+        };
+        (1..40_000).filter(|number| !is_lost(*number)).map(reply).collect()
+    };
+    let pauses = |distance: f64| -> String {
+        let pause = |end: f64| {
+            format!("[{end:.3}s][info][gc] GC(1) Pause Full (Allocation Failure) 9M->8M(9M) 4000.000ms\n")
+        };
+        (0..6).map(|number| 100.0 + distance * f64::from(number)).chain([40_000.0]).map(pause).collect()
+    };
+    let file = scratch("tune-close-events").join("log");
+    for (arguments, spread, close) in [
+        (
+            "measured-network --detect 10s --ping",
+            pings(|n| n % 1300 == 0),
+            pings(|n| n % 120 == 0 && n < 3700),
+        ),
+        (
+            "measured-network --detect 10s --ping",
+            pings(|n| n % 7000 == 0),
+            pings(|n| n % 3 == 0 && n / 15 == 9),
+        ),
+        ("measured-network --detect 10s --gc", pauses(1000.0), pauses(4.001)),
+        ("kubernetes-liveness --detect 20s --gc", pauses(1000.0), pauses(4.05)),
+    ] {
+        let [spread, close] = [spread, close].map(|log| {
+            fs::write(&file, log).expect("the log can be written");
+            let result = result(&format!("--nodes 60 --false-positives 1/year {arguments} {}", utf8(&file)));
+            let interval = result["recommendation"]["interval"].as_str().unwrap_or("0s");
+            interval.parse::<hbsim::engine::time::Span>().expect("a duration")
+        });
+        assert!(close < spread, "{arguments}: intervals of {close} and {spread}");
     }
 }

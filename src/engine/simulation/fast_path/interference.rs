@@ -32,10 +32,7 @@ impl FaultTimes {
             };
             match fault {
                 Some((_, FaultEffect::Pause(pause)))
-                    if pause.scope == PauseScope::Application && !needs_application =>
-                {
-                    ()
-                }
+                    if pause.scope == PauseScope::Application && !needs_application => {}
                 Some((FaultTarget::Node(node), effect)) if !affects_other_nodes(effect) => {
                     times.of_nodes.push((node_order.index_of(*node), *time));
                 }
