@@ -30,7 +30,7 @@ pub(super) const WRONG_OPINION_CAUSES: [(&str, &str); Cause::ALL.len()] = [
     ("paused observers", "wrong_opinions_observer_pause"),
     ("overload", "wrong_opinions_overload"),
     ("packet loss", "wrong_opinions_loss"),
-    ("late first heartbeats", "wrong_opinions_start_up"),
+    ("slow starts", "wrong_opinions_start_up"),
     ("late heartbeats", "wrong_opinions_latency"),
 ];
 

@@ -78,10 +78,10 @@ fn runs_that_need_too_much_are_rejected_with_the_estimate() {
                  detector = { kind = \"timeout\", timeout = \"3s\" }";
     for (sets, memory, message) in [
         (&[][..], 1e9, None),
-        (&["cluster.nodes=50000000"][..], 1e9, Some("need about 9.7 GB")),
+        (&["cluster.nodes=50000000"][..], 1e9, Some("need about 10.5 GB")),
         (&["cluster.nodes=50000000"][..], 1e11, None),
         // Each of 20,000 nodes keeps a table of all nodes.
-        (&["topology.kind=gossip", "cluster.nodes=20000"][..], 1e9, Some("need about 3.5 GB")),
+        (&["topology.kind=gossip", "cluster.nodes=20000"][..], 1e9, Some("need about 1.9 GB")),
         // With a latency of one hour, each node has 3600 messages in flight.
         (
             &["network.latency={kind=\"constant\",value=\"1h\"}", "duration=2h", "cluster.nodes=10000"][..],

@@ -141,7 +141,7 @@ fn other_files_are_rejected_and_not_changed() {
         (vec![0; 100], "is not a part file of hbsim"),
         (
             b"hbsim records, format 1\n".to_vec(),
-            "does not have format 2, so this version of hbsim cannot read it",
+            "does not have format 3, so this version of hbsim cannot read it",
         ),
         ([first_line().as_bytes(), &[0; 9]].concat(), "has a damaged header, so nothing in it can be used"),
         (header(&other, Shard::ALL), "belongs to another experiment: engine revision 1000 there"),
@@ -220,5 +220,5 @@ fn assert_unchanged(name: &str, scenario: &Scenario) {
 #[test]
 fn the_format_is_pinned() {
     let content = postcard::to_stdvec(&runs()[0]).expect("the content of a block");
-    assert_eq!((FORMAT, checksum_of(&content, 0)), (2, 2_092_218_712));
+    assert_eq!((FORMAT, checksum_of(&content, 0)), (3, 453_650_480));
 }

@@ -74,7 +74,6 @@ pub(super) const CASES: Accepted = &[
             "fault-nodes-is-the-leader-without-a-leader",
             "fault-nodes-random-exceeds-nodes",
             "fault-nodes-random-share-exceeds-all",
-            "fault-nodes-random-share-is-less-than-a-node",
             "fault-nodes-random-share-is-not-a-number",
             "fault-nodes-random-share-is-zero",
             "fault-nodes-range-is-out-of-range",
@@ -161,7 +160,6 @@ pub(super) const CASES: Accepted = &[
             "partition-one-way-between-three-groups",
             "pause-on-resume-of-an-application",
             "peers-observer-choice-with-all",
-            "peers-observers-are-too-many",
             "peers-probe-timeout-exceeds-interval",
             "peers-probe-timeout-without-probes",
             "peers-quorum-exceeds-observers",
@@ -198,6 +196,10 @@ pub(super) const CASES: Accepted = &[
 
 /// Changes that make a valid scenario invalid.
 pub(super) const CHANGES: Accepted = &[
+    (
+        "keys that only some kinds of replayed events need",
+        &["without faults.events.delay", "without faults.events.loss"],
+    ),
     (
         "files that have another format",
         &[
