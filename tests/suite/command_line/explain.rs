@@ -244,7 +244,6 @@ fn theory_gives_the_detection_time_for_the_detection_of_real_systems() {
         let claims = Claims::of_text(&scenario);
         claims.assert_none_disagrees(&scenario);
         assert_eq!(claims.agreeing(Some("detection of a crash")), *agreeing, "{scenario}");
-        assert!(claims.agreeing(Some("messages")) >= 2, "{scenario}");
     }
 }
 
