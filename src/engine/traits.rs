@@ -132,7 +132,8 @@ pub trait Topology: Sync {
         timer
     }
 
-    /// Rounds with a [`protocol_timeout`](Exchange::protocol_timeout) were counted. Called for each of their nodes.
+    /// Rounds were counted. Called for the sender, and with a [`protocol_timeout`](Exchange::protocol_timeout) also for
+    /// the receivers.
     fn on_rounds_counted(
         &self,
         _node: &mut Self::Node,

@@ -180,11 +180,10 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
             let messages = self.state.count_messages(sender, &exchange, links, rounds);
             fast_path.messages += messages;
             self.state.events += messages;
-            if exchange.protocol_timeout.is_some() {
-                for node in links.iter().filter(|link| link.is_up).map(|link| link.receiver).chain([sender]) {
-                    let mut context = self.state.node_context(node);
-                    self.topology.on_rounds_counted(&mut self.nodes[node.as_usize()], &mut context, rounds);
-                }
+            let receivers = links.iter().filter(|link| link.is_up && exchange.protocol_timeout.is_some());
+            for node in receivers.map(|link| link.receiver).chain([sender]) {
+                let mut context = self.state.node_context(node);
+                self.topology.on_rounds_counted(&mut self.nodes[node.as_usize()], &mut context, rounds);
             }
             if rounds.sent.len() < batch || stretch.next.time >= stretch.until {
                 break;

@@ -18,7 +18,7 @@ use super::{
 };
 use crate::config::{TableReader, default, optional};
 use crate::engine::cluster::{Cluster, NodeId};
-use crate::engine::exchange::{ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning};
+use crate::engine::exchange::{ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning, RoundTimes};
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Context, Opinion, Properties, Topology};
 use messages::{MAX_HEARTBEAT_NUMBER, MESSAGE_KINDS, Message, PackedMessage};
@@ -467,6 +467,13 @@ impl Topology for Centralized {
             member.next_heartbeat = DueTime(due);
         }
         HeartbeatTimer(DueTime(due))
+    }
+
+    fn on_rounds_counted(&self, state: &mut State, _: &mut impl Context<Self>, rounds: &RoundTimes) {
+        // The numbers matter after a restart, when a late reply to the earlier process can arrive.
+        if let Some(RoleState::Member(member)) = state.as_deref_mut() {
+            member.last_heartbeat = (member.last_heartbeat + rounds.sent.len() as u32) & MAX_HEARTBEAT_NUMBER;
+        }
     }
 
     fn timer_rank(timer: &HeartbeatTimer) -> u64 {
