@@ -62,7 +62,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let patient = Patient { timeout: Span::from_secs(3) };
     for (name, summary) in [
         ("fixed timeout", Simulation::new(&scenario).run()),
-        ("own detector", Simulation::new(&scenario).with_detector(patient).run()),
+        ("own detector", Simulation::new(&scenario).with_detector(&patient).run()),
     ] {
         let value = |measure| summary.estimate(measure).map_or(0.0, |estimate| estimate.value);
         println!(
@@ -78,9 +78,9 @@ fn main() -> Result<(), Box<dyn Error>> {
 fn the_detector_of_the_scenario_gives_the_same_summary_either_way() {
     let document = Document::parse("example", SCENARIO).expect("it is valid");
     let scenario = Scenario::read(&document, Path::new(".")).expect("it is valid");
-    let timeout = scenario.detector.kind.clone();
+    let timeout = scenario.detector.kind.detector();
     let digest = Simulation::new(&scenario).run().digest;
     assert_eq!(digest, Simulation::new(&scenario).with_detector(&timeout).run().digest);
     let patient = Patient { timeout: Span::from_secs(3) };
-    assert_ne!(digest, Simulation::new(&scenario).with_detector(patient).run().digest);
+    assert_ne!(digest, Simulation::new(&scenario).with_detector(&patient).run().digest);
 }

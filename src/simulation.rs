@@ -3,7 +3,7 @@
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use crate::detectors::DetectorKind;
+use crate::detectors::{AnyDetector, DynDetector};
 use crate::engine::simulation::RunControl;
 use crate::engine::traits::Detector;
 use crate::metrics::RunRecord;
@@ -14,24 +14,22 @@ use crate::scenario::Scenario;
 /// Simulates all runs of a scenario, with its own detector or with yours.
 ///
 /// `examples/own_detector.rs` shows how to use it.
-pub struct Simulation<'a, D = &'a DetectorKind> {
+pub struct Simulation<'a> {
     scenario: &'a Scenario,
-    detector: D,
+    detector: AnyDetector<'a>,
 }
 
 impl<'a> Simulation<'a> {
     /// Uses the detector of the scenario.
     pub fn new(scenario: &'a Scenario) -> Simulation<'a> {
-        Simulation { scenario, detector: &scenario.detector.kind }
+        Simulation { scenario, detector: scenario.detector.kind.detector() }
     }
 
     /// Uses another detector. All other settings of the scenario still apply.
-    pub fn with_detector<D: Detector>(self, detector: D) -> Simulation<'a, D> {
-        Simulation { scenario: self.scenario, detector }
+    pub fn with_detector(self, detector: &'a impl Detector) -> Simulation<'a> {
+        Simulation { detector: detector.as_any_detector(), ..self }
     }
-}
 
-impl<D: Detector> Simulation<'_, D> {
     /// Simulates all runs on all cores. The summary is the same as that of `hbsim run`.
     pub fn run(&self) -> Summary {
         let runner = ScenarioRunner { scenario: self.scenario, by_second: false };
@@ -42,12 +40,12 @@ impl<D: Detector> Simulation<'_, D> {
                 if replication >= self.scenario.replications {
                     return;
                 }
-                let record = runner.run_with_detector(&self.detector, replication, &RunControl::default());
+                let record = runner.run_with_detector(self.detector, replication, &RunControl::default());
                 records.lock().expect("no thread has failed").push(record.expect("nothing stops the run"));
             }
         });
         let mut records: Vec<RunRecord> = records.into_inner().expect("no thread has failed");
-        records.sort_by_key(|record| record.replication);
+        records.sort_by_cached_key(|record| record.replication);
         Summary::of(self.scenario, &records)
     }
 }

@@ -1,10 +1,10 @@
 //! What predictions and reports need to know about a detector, and which of its settings to change.
 
-use super::{SilenceBeforeSuspicion, SteadyHeartbeats};
+use super::{DynDetector, SilenceBeforeSuspicion, SteadyHeartbeats};
 use crate::engine::time::Span;
 
 /// How to make a detector wait longer, or detect crashes sooner, and what can be predicted about it.
-pub trait Advice {
+pub trait Advice: DynDetector {
     /// The setting that would have kept a node trusted for `extra` longer than `silence_timeout`. `interval`
     /// is the time between heartbeats.
     fn to_wait_longer(&self, silence_timeout: Span, extra: Span, interval: Span) -> SuggestedSetting;

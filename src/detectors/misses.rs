@@ -80,6 +80,7 @@ impl Word for OnSuccess {}
 
 /// What is remembered of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[repr(Rust, packed(4))] // Saves 8 bytes for each pair.
 pub struct History {
     /// The start of monitoring. Where heartbeats announce the next one: the current timeout, as a time after
     /// the start of the run.
@@ -151,6 +152,7 @@ impl Detector for Misses {
         History { reference, last: now, misses: 0 }
     }
 
+    #[inline]
     fn heartbeat_received(&self, history: &mut History, arrival: HeartbeatArrival) {
         history.last = arrival.counts_from;
         history.misses = match self.on_success {
@@ -165,6 +167,7 @@ impl Detector for Misses {
         }
     }
 
+    #[inline]
     fn response_missed(&self, history: &mut History, since: Time) {
         if history.misses < self.misses {
             history.misses += 1;
@@ -187,6 +190,7 @@ impl Detector for Misses {
         history.last
     }
 
+    #[inline]
     fn deadline(&self, history: &History) -> Time {
         if self.probe_timeout.is_some() {
             return if history.misses < self.misses { Time::NEVER } else { history.last + self.margin };

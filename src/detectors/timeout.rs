@@ -35,6 +35,7 @@ impl Detector for Timeout {
         *last
     }
 
+    #[inline]
     fn deadline(&self, last: &Time) -> Time {
         *last + self.timeout
     }

@@ -5,7 +5,7 @@
 //!
 //! Most heartbeats change nothing. `fast_path` counts them without events.
 //!
-//! The loop is compiled once for each combination of topology and detector. Events are passed by value, and
+//! The loop is compiled once for each topology. Events are passed by value, and
 //! nothing is allocated for them.
 
 mod connection_close;

@@ -1,6 +1,6 @@
-//! Runs one replication of a scenario. Here the topology and the detector get their static types.
+//! Runs one replication of a scenario.
 
-use crate::detectors::{DetectorKind, DetectorVisitor};
+use crate::detectors::AnyDetector;
 use crate::engine::cluster::NodeId;
 use crate::engine::event_log::EventFilter;
 use crate::engine::monitoring::{DeclarationPolicy, MonitoringPolicy};
@@ -9,7 +9,7 @@ use crate::engine::simulation::{
     DetectionSettings, Footprint, Run, RunControl, RunResult, footprint, simulate,
 };
 use crate::engine::time::{Span, Time};
-use crate::engine::traits::{Detector, Topology};
+use crate::engine::traits::Topology;
 use crate::faults::{ReplayKind, plan_all};
 use crate::metrics::{PossibleEvents, RunRecord};
 use crate::scenario::Scenario;
@@ -37,21 +37,45 @@ impl ScenarioRunner<'_> {
         event_filter: Option<EventFilter>,
         control: &RunControl,
     ) -> Option<RunResult> {
-        simulate_together(&[self.scenario], self.by_second, (replication, event_filter), control)?.pop()
+        let detectors = [detection_settings(self.scenario, self.scenario.detector.kind.detector())];
+        self.simulate_with(&detectors, replication, event_filter, control)?.pop()
     }
 
     /// Like [`run`](Self::run), but with another detector than that of the scenario.
-    pub fn run_with_detector<D: Detector>(
+    pub fn run_with_detector(
         &self,
-        detector: &D,
+        detector: AnyDetector<'_>,
         replication: u32,
         control: &RunControl,
     ) -> Option<RunRecord> {
-        let scenarios = &[self.scenario];
-        let results = with_run(scenarios, self.by_second, (replication, None), control, |with| {
-            self.scenario.topology.visit(WithOwnDetector { detector, with })
-        })?;
-        Some(to_record(self.scenario, replication, results.into_iter().next()?))
+        let detectors = [detection_settings(self.scenario, detector)];
+        let result = self.simulate_with(&detectors, replication, None, control)?.pop()?;
+        Some(to_record(self.scenario, replication, result))
+    }
+
+    /// Simulates a replication, and returns the result of each detector.
+    fn simulate_with(
+        &self,
+        detectors: &[DetectionSettings<AnyDetector<'_>>],
+        replication: u32,
+        event_filter: Option<EventFilter>,
+        control: &RunControl,
+    ) -> Option<Vec<RunResult>> {
+        let scenario = self.scenario;
+        let cluster = scenario.cluster();
+        let random_streams = RandomStreams::new(scenario.seed, u64::from(replication));
+        let end = Time::ZERO + scenario.duration;
+        let run = Run {
+            cluster,
+            network: &scenario.network.to_network(),
+            faults: &plan_all(&scenario.faults, &cluster, end, random_streams),
+            random_streams,
+            count_from: Time::ZERO + scenario.warmup,
+            end,
+            counts_by_second: self.by_second,
+            event_filter,
+        };
+        scenario.topology.visit(Simulate { run: &run, detectors, control })
     }
 
     /// The number of observers whose opinion of a member counts; `None` if these are its current observers.
@@ -63,7 +87,7 @@ impl ScenarioRunner<'_> {
 
     /// The memory that one node, pair, event and so on needs.
     pub fn footprint(&self) -> Footprint {
-        self.scenario.topology.visit(FootprintWithTopology(self.scenario))
+        self.scenario.topology.visit(MeasureFootprint(self.scenario.detector.kind.detector()))
     }
 }
 
@@ -80,44 +104,14 @@ pub fn run_together(
     replication: u32,
     control: &RunControl,
 ) -> Option<Vec<RunRecord>> {
-    let results = simulate_together(scenarios, by_second, (replication, None), control)?;
+    let runner = ScenarioRunner { scenario: scenarios.first()?, by_second };
+    let detectors: Vec<_> = scenarios
+        .iter()
+        .map(|scenario| detection_settings(scenario, scenario.detector.kind.detector()))
+        .collect();
+    let results = runner.simulate_with(&detectors, replication, None, control)?;
     let records = scenarios.iter().zip(results);
     Some(records.map(|(scenario, result)| to_record(scenario, replication, result)).collect())
-}
-
-fn simulate_together(
-    scenarios: &[&Scenario],
-    counts_by_second: bool,
-    replication: (u32, Option<EventFilter>),
-    control: &RunControl,
-) -> Option<Vec<RunResult>> {
-    let topology = &scenarios.first()?.topology;
-    with_run(scenarios, counts_by_second, replication, control, |with| topology.visit(with))
-}
-
-/// Prepares a replication and passes it to `simulate`.
-fn with_run(
-    scenarios: &[&Scenario],
-    counts_by_second: bool,
-    (replication, event_filter): (u32, Option<EventFilter>),
-    control: &RunControl,
-    simulate: impl FnOnce(WithTopology) -> Option<Vec<RunResult>>,
-) -> Option<Vec<RunResult>> {
-    let scenario = scenarios.first()?; // The others differ only in failure detection.
-    let cluster = scenario.cluster();
-    let random_streams = RandomStreams::new(scenario.seed, u64::from(replication));
-    let end = Time::ZERO + scenario.duration;
-    let run = Run {
-        cluster,
-        network: &scenario.network.to_network(),
-        faults: &plan_all(&scenario.faults, &cluster, end, random_streams),
-        random_streams,
-        count_from: Time::ZERO + scenario.warmup,
-        end,
-        counts_by_second,
-        event_filter,
-    };
-    simulate(WithTopology { scenarios, run: &run, control })
 }
 
 /// Converts the result of a replication to the record that is kept.
@@ -136,9 +130,12 @@ fn to_record(scenario: &Scenario, replication: u32, result: RunResult) -> RunRec
 }
 
 /// The detection settings of a scenario with its detector.
-fn detection_settings<D: Detector>(scenario: &Scenario, detector: &D) -> DetectionSettings<D> {
+fn detection_settings<'a>(
+    scenario: &Scenario,
+    detector: AnyDetector<'a>,
+) -> DetectionSettings<AnyDetector<'a>> {
     let policy = MonitoringPolicy {
-        detector: detector.clone(),
+        detector,
         check: scenario.detector.check,
         at_deadline: scenario.detector.at_deadline,
         timestamp: scenario.detector.timestamp,
@@ -149,73 +146,29 @@ fn detection_settings<D: Detector>(scenario: &Scenario, detector: &D) -> Detecti
     DetectionSettings { policy, flap_within: scenario.verdict.flap_within }
 }
 
-struct WithTopology<'a> {
-    scenarios: &'a [&'a Scenario],
+/// Calls [`simulate`] with the type of the topology.
+struct Simulate<'a> {
     run: &'a Run<'a>,
+    detectors: &'a [DetectionSettings<AnyDetector<'a>>],
     control: &'a RunControl,
 }
 
-impl TopologyVisitor for WithTopology<'_> {
+impl TopologyVisitor for Simulate<'_> {
     type Output = Option<Vec<RunResult>>;
 
     fn visit<T: Topology>(self, topology: &T) -> Self::Output {
-        let detectors: Vec<&DetectorKind> =
-            self.scenarios.iter().map(|scenario| &scenario.detector.kind).collect();
-        DetectorKind::visit_all(&detectors, WithDetectors { topology, with: self })
+        simulate(topology, self.run, self.detectors, self.control)
     }
 }
 
-struct WithOwnDetector<'a, D> {
-    detector: &'a D,
-    with: WithTopology<'a>,
-}
+/// Calls [`footprint`] with the type of the topology.
+struct MeasureFootprint<'a>(AnyDetector<'a>);
 
-impl<D: Detector> TopologyVisitor for WithOwnDetector<'_, D> {
-    type Output = Option<Vec<RunResult>>;
-
-    fn visit<T: Topology>(self, topology: &T) -> Self::Output {
-        WithDetectors { topology, with: self.with }.visit(std::slice::from_ref(self.detector))
-    }
-}
-
-struct WithDetectors<'a, T> {
-    topology: &'a T,
-    with: WithTopology<'a>,
-}
-
-impl<T: Topology> DetectorVisitor for WithDetectors<'_, T> {
-    type Output = Option<Vec<RunResult>>;
-
-    fn visit<D: Detector>(self, detectors: &[D]) -> Self::Output {
-        let WithTopology { scenarios, run, control } = self.with;
-        let settings: Vec<DetectionSettings<D>> = scenarios
-            .iter()
-            .zip(detectors)
-            .map(|(scenario, detector)| detection_settings(scenario, detector))
-            .collect();
-        simulate(self.topology, run, &settings, control)
-    }
-}
-
-/// Measures the memory that a scenario needs with its topology and detector.
-struct FootprintWithTopology<'a>(&'a Scenario);
-
-impl TopologyVisitor for FootprintWithTopology<'_> {
+impl TopologyVisitor for MeasureFootprint<'_> {
     type Output = Footprint;
 
     fn visit<T: Topology>(self, _topology: &T) -> Footprint {
-        let visitor = FootprintWithDetector::<T>(std::marker::PhantomData);
-        DetectorKind::visit_all(&[&self.0.detector.kind], visitor)
-    }
-}
-
-struct FootprintWithDetector<T>(std::marker::PhantomData<T>);
-
-impl<T: Topology> DetectorVisitor for FootprintWithDetector<T> {
-    type Output = Footprint;
-
-    fn visit<D: Detector>(self, detectors: &[D]) -> Footprint {
-        footprint::<T, D>(&detectors[0])
+        footprint::<T, _>(&self.0)
     }
 }
 

@@ -43,7 +43,8 @@ impl DetectorCost {
         let deadline_checks = checks + table_cost.wrong_opinions;
         let fault_changes = expected_fault_changes(scenario);
         let footprint = simulation.footprint();
-        let history = scenario.detector.kind.implementation().history_bytes(heartbeats);
+        let kind = &scenario.detector.kind;
+        let history = kind.detector().boxed_bytes() as f64 + kind.implementation().history_bytes(heartbeats);
         let copies = MessageCopies::of(&scenario.network);
         let pending_checks = if checks > 0.0 { pairs } else { 0.0 };
         let observers = simulation.observers().unwrap_or(cost.watches);
