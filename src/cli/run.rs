@@ -31,7 +31,10 @@ pub(super) fn run(arguments: &RunArguments) -> Result<(), CliError> {
     )?;
     let results = RunResults::simulate(&mut execution, scenario)?;
     results.finish_folder(&mut execution, output)?;
-    let report = results.report(&execution, output.all || output.report.is_some())?;
+    let report = match output.format {
+        OutputFormat::Csv | OutputFormat::Json if output.report.is_none() => results.data_report(),
+        _ => results.report(&execution, output.all || output.report.is_some())?,
+    };
     let reported = execution.write_report(&report);
     // The result is printed even if the report could not be written.
     let printed = output.print(&report);
@@ -106,6 +109,11 @@ impl RunResults {
             ("wrong_opinions_left_out", (wrong_opinions as i64).into()),
             ("pairs_left_out", (pairs as i64).into()),
         ])
+    }
+
+    /// A report with only the data for CSV and JSON.
+    fn data_report(&self) -> Report {
+        Report { data: Summary::table([&self.summary]), ..Report::default() }
     }
 
     /// The report. One run is simulated again if its timeline is shown.
