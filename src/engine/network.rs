@@ -206,13 +206,20 @@ impl MessageKey {
     /// no time reaches.
     #[inline]
     fn stream_index(self) -> u64 {
-        /// The numbers 0 to 7 with their three bits reversed. Most messages need no more, and this is faster.
-        const REVERSED: [u64; 8] = [0, 4, 2, 6, 1, 5, 3, 7];
+        /// Each byte with its bits reversed. Most messages need no more, and this is faster.
+        static REVERSED: [u64; 256] = {
+            let (mut reversed, mut byte) = ([0; 256], 0);
+            while byte < 256 {
+                reversed[byte] = (byte as u64).reverse_bits();
+                byte += 1;
+            }
+            reversed
+        };
         let position = match REVERSED.get(self.position as usize) {
-            Some(reversed) => reversed << 58,
+            Some(reversed) => reversed >> 3,
             None => u64::from(self.position << 3).reverse_bits(),
         };
-        self.time.nanos() ^ (REVERSED[self.kind & 7] << 61 | position)
+        self.time.nanos() ^ (REVERSED[self.kind & 7] | position)
     }
 }
 

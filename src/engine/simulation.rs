@@ -451,7 +451,7 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
         self.notify_observers();
     }
 
-    #[inline]
+    #[inline(always)]
     fn message_arrived(&mut self, channel: u8, in_flight: InFlight<T::Message>) {
         if self.state.node_states[in_flight.to.as_usize()].is_unimpaired() && self.state.delivers_directly {
             self.process_message(channel, in_flight);
@@ -461,7 +461,7 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
     }
 
     /// The topology handles a message.
-    #[inline]
+    #[inline(always)]
     fn process_message(&mut self, channel: u8, in_flight: InFlight<T::Message>) {
         let state = &mut self.state;
         let InFlight { sent: PackedTime(sent), from, to, message } = in_flight;

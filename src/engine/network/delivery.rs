@@ -16,6 +16,8 @@ pub struct NetworkState<'a> {
     network: &'a Network<'a>,
     /// The latency sampler of the default link.
     sampler: &'a dyn Sampler,
+    /// The packet loss of the default link.
+    default_loss: Chance,
     latency: RandomSource,
     loss: RandomSource,
     /// Whether all links use the default model, and messages can only be delayed or lost independently.
@@ -55,7 +57,9 @@ impl<'a> NetworkState<'a> {
         };
         let (latency, loss) = (streams.of(RandomPurpose::Latency), streams.of(RandomPurpose::Loss));
         let sampler = network.default_link.latency.sampler();
-        let mut network_state = NetworkState { network, sampler, latency, loss, is_plain: true, extras };
+        let default_loss = Chance::new(network.default_link.loss);
+        let mut network_state =
+            NetworkState { network, sampler, default_loss, latency, loss, is_plain: true, extras };
         network_state.update_is_plain();
         network_state
     }
@@ -72,9 +76,7 @@ impl<'a> NetworkState<'a> {
     #[inline(always)]
     pub fn deliver(&self, link: Link, message_key: MessageKey) -> Delivery {
         let (entity, index) = (link.stream_id(), message_key.stream_index());
-        if self.network.default_link.loss > 0.0
-            && self.loss.at(entity, index).chance(self.network.default_link.loss)
-        {
+        if self.default_loss.is_possible() && self.default_loss.occurs(self.loss.at(entity, index)) {
             return Delivery::Lost;
         }
         Delivery::Arrives(self.sampler.latency(self.latency.at(entity, index)))

@@ -262,6 +262,7 @@ impl Topology for Pull {
         }
     }
 
+    #[inline]
     fn on_message(
         &self,
         state: &mut State,

@@ -245,7 +245,7 @@ impl Monitors {
         let mut group = MonitorGroupState { quorum_state: QuorumState::default(), failover_state: None };
         let Some(failover) = &self.failover else {
             if self.quorum.needs_votes() && context.now() > Time::ZERO {
-                Self::send_to_others(context, MonitorMessage::RoleRequest);
+                Self::send_to_others(context, [MonitorMessage::RoleRequest]);
             }
             context.cluster().all_members().for_each(|member| context.watch(member));
             return (group, Some(RoleChange::Activated));
@@ -258,6 +258,7 @@ impl Monitors {
     }
 
     /// Handles a message from another monitor or from a member.
+    #[inline]
     pub(in crate::topologies) fn on_monitor_message<T: MonitoredTopology>(
         &self,
         group: &mut MonitorGroupState,
@@ -298,9 +299,8 @@ impl Monitors {
         context: &mut impl Context<T>,
     ) -> Option<RoleChange> {
         let (Some(failover), Some(failover_state)) = (&self.failover, &mut group.failover_state) else {
-            for vote in self.quorum.refresh_votes(&mut group.quorum_state, context, T::MONITOR_TIMER) {
-                Self::send_to_others(context, MonitorMessage::Vote(vote));
-            }
+            let votes = self.quorum.refresh_votes(&mut group.quorum_state, context, T::MONITOR_TIMER);
+            Self::send_to_others(context, votes.into_iter().map(MonitorMessage::Vote));
             return None;
         };
         let action = failover.on_timer(failover_state, context, T::MONITOR_TIMER);
@@ -327,7 +327,7 @@ impl Monitors {
             };
         };
         if let Some(vote) = self.quorum.own_opinion_changed(quorum_state, context, subject, opinion) {
-            Self::send_to_others(context, MonitorMessage::Vote(vote));
+            Self::send_to_others(context, [MonitorMessage::Vote(vote)]);
             self.quorum.schedule_refresh(quorum_state, context, T::MONITOR_TIMER);
         }
     }
@@ -354,10 +354,16 @@ impl Monitors {
         Some(RoleChange::Activated)
     }
 
-    fn send_to_others<T: MonitoredTopology>(context: &mut impl Context<T>, message: MonitorMessage) {
+    fn send_to_others<T: MonitoredTopology>(
+        context: &mut impl Context<T>,
+        messages: impl IntoIterator<Item = MonitorMessage>,
+    ) {
         let me = context.me();
-        for other in context.cluster().all_monitors().filter(|other| *other != me) {
-            context.send(other, T::monitor_message(message));
+        let others: Vec<NodeId> = context.cluster().all_monitors().filter(|other| *other != me).collect();
+        for message in messages {
+            for other in &others {
+                context.send(*other, T::monitor_message(message));
+            }
         }
     }
 }

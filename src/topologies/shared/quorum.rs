@@ -90,6 +90,7 @@ impl Quorum {
     }
 
     /// Counts a vote that the voter will repeat.
+    #[inline]
     pub(in crate::topologies) fn count_expiring_vote<T: Topology>(
         self,
         quorum_state: &mut QuorumState,
@@ -98,7 +99,16 @@ impl Quorum {
         vote: Vote,
     ) {
         let expires = context.now() + self.repeat_interval.times(VOTE_LIFETIME_INTERVALS);
-        self.record_vote(quorum_state, context, (voter, Some(expires)), vote);
+        // The usual case: the vote is repeated, and the node is declared dead already.
+        if vote.dead
+            && let Some(votes) = quorum_state.votes.get_mut(&vote.subject)
+            && votes.len() >= self.size as usize
+            && let Ok(position) = position_of(votes, voter)
+        {
+            votes[position].1 = expires;
+        } else {
+            self.record_vote(quorum_state, context, (voter, Some(expires)), vote);
+        }
     }
 
     /// Removes expired votes. Returns my own votes, which must be repeated.
@@ -110,11 +120,21 @@ impl Quorum {
     ) -> Vec<Vote> {
         quorum_state.refresh_scheduled = false;
         let (me, now) = (context.me(), context.now());
-        for (subject, voter) in quorum_state.expired_votes(now) {
+        let (mut own, mut expired) = (Vec::with_capacity(quorum_state.votes.len()), Vec::new());
+        for (&subject, votes) in &quorum_state.votes {
+            for &(voter, expires) in votes {
+                if expires < now {
+                    expired.push((subject, voter));
+                } else if voter == me {
+                    own.push(Vote { subject, dead: true });
+                }
+            }
+        }
+        for (subject, voter) in expired {
             self.record_vote(quorum_state, context, (voter, None), Vote { subject, dead: false });
         }
         self.schedule_refresh(quorum_state, context, timer);
-        quorum_state.considered_dead_by(me).map(|subject| Vote { subject, dead: true }).collect()
+        own
     }
 
     /// Removes all votes of an observer that has restarted or fallen silent.
@@ -132,6 +152,7 @@ impl Quorum {
 
     /// Stores a vote until it expires, and acts if that changes the majority. Without an expiry time, the vote has
     /// only lapsed. Then a declared death remains as long as I consider the node dead myself.
+    #[inline(never)]
     fn record_vote<T: Topology>(
         self,
         quorum_state: &mut QuorumState,
@@ -145,12 +166,7 @@ impl Quorum {
             None => return,
         };
         match (position_of(votes, voter), expires.filter(|_| dead)) {
-            (Ok(position), Some(expires)) => {
-                votes[position].1 = expires;
-                if votes.len() >= self.size as usize {
-                    return; // The usual case: the vote is repeated, and the node is declared dead already.
-                }
-            }
+            (Ok(position), Some(expires)) => votes[position].1 = expires,
             (Err(position), Some(expires)) => votes.insert(position, (voter, expires)),
             (Ok(position), None) => _ = votes.remove(position),
             (Err(_), None) => (),
@@ -168,6 +184,7 @@ impl Quorum {
     }
 
     /// Sets the timer for [`Quorum::refresh_votes`], if there are votes and it is not set yet.
+    #[inline]
     pub(in crate::topologies) fn schedule_refresh<T: Topology>(
         self,
         quorum_state: &mut QuorumState,
@@ -193,15 +210,5 @@ impl QuorumState {
             .iter()
             .filter(move |(_, votes)| position_of(votes, voter).is_ok())
             .map(|(subject, _)| *subject)
-    }
-
-    /// Expired votes, as pairs of subject and voter.
-    fn expired_votes(&self, now: Time) -> Vec<(NodeId, NodeId)> {
-        let mut expired = Vec::new();
-        for (subject, votes) in &self.votes {
-            let old = votes.iter().filter(|(_, expires)| *expires < now);
-            expired.extend(old.map(|(voter, _)| (*subject, *voter)));
-        }
-        expired
     }
 }
