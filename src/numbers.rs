@@ -1,6 +1,15 @@
-//! Formats numbers as text, for people and for files.
+//! Sorts numbers, and formats them as text for people and for files.
 
 use crate::engine::time::Span;
+
+/// Sorts items by a number, lowest first. Equal items keep their order.
+pub fn sort_by_number<T>(items: &mut [T], number: impl Fn(&T) -> f64) {
+    // Integers in the order of `f64::total_cmp`. With one type of key, the sort is compiled only once.
+    items.sort_by_cached_key(|item| match number(item) {
+        negative if negative.is_sign_negative() => !negative.to_bits(),
+        positive => positive.to_bits() | 1 << 63,
+    });
+}
 
 /// Formats a number for files: nine significant digits, no exponent. Infinity and NaN give an empty text.
 pub fn precise_number(value: f64) -> String {
@@ -189,6 +198,13 @@ fn group_thousands(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn items_are_sorted_by_number_and_equal_ones_keep_their_order() {
+        let mut items = [(2.5, 'd'), (-1.0, 'b'), (f64::INFINITY, 'f'), (2.5, 'e'), (0.0, 'c'), (-3.0, 'a')];
+        sort_by_number(&mut items, |(number, _)| *number);
+        assert_eq!(items.map(|(_, letter)| letter), ['a', 'b', 'c', 'd', 'e', 'f']);
+    }
 
     #[test]
     fn file_numbers_have_nine_digits_and_no_exponent() {

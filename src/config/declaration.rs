@@ -346,8 +346,7 @@ impl<T> Key<T> {
         table.add_key(name, &self);
         match (table.value(name), self.needs) {
             (Some(_), Some(other)) if !table.has(other) => {
-                let help = format!("write {} too, or leave {name} out", table.assignment(other));
-                table.report(name, format!("`{name}` has no effect without `{other}`"), help);
+                report_without_effect(table, name, other);
                 None
             }
             (Some(value), _) => table.position(name).within(self.bounds).read(value, context),
@@ -358,6 +357,11 @@ impl<T> Key<T> {
             (None, _) => self.default,
         }
     }
+}
+
+fn report_without_effect(table: &TableReader<'_>, name: &'static str, needed: &'static str) {
+    let help = format!("write {} too, or leave {name} out", table.assignment(needed));
+    table.report(name, format!("`{name}` has no effect without `{needed}`"), help);
 }
 
 /// The keys of another table, which are written in the same table.

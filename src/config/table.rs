@@ -78,6 +78,18 @@ fn read_titled<'a, T>(
     diagnostics: &'a Diagnostics,
     read: impl FnOnce(&mut TableReader<'a>) -> Option<T>,
 ) -> Option<T> {
+    let mut table = open_table(value, path, title, diagnostics)?;
+    let result = read(&mut table);
+    table.report_missing_and_unknown_keys();
+    result
+}
+
+fn open_table<'a>(
+    value: &'a Value,
+    path: &str,
+    title: String,
+    diagnostics: &'a Diagnostics,
+) -> Option<TableReader<'a>> {
     let ValueKind::Table(entries) = &value.kind else {
         let reason = format!("{title} must be a table, found {}", value.kind.describe());
         let help = match value.kind {
@@ -87,7 +99,7 @@ fn read_titled<'a, T>(
         diagnostics.add(&value.origin, reason, Some(help.to_owned()));
         return None;
     };
-    let mut table = TableReader {
+    Some(TableReader {
         path: path.to_owned(),
         title,
         origin: &value.origin,
@@ -97,10 +109,7 @@ fn read_titled<'a, T>(
         keys: Vec::new(),
         missing_keys: Vec::new(),
         ignores_unknown_keys: false,
-    };
-    let result = read(&mut table);
-    table.report_missing_and_unknown_keys();
-    result
+    })
 }
 
 /// A table without keys.

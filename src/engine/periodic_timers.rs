@@ -107,7 +107,7 @@ impl<T: Copy> PeriodicTimers<T> {
     pub(super) fn start(&mut self) {
         self.started = true;
         // A stable sort: timers with the same phase stay in the order in which they were added.
-        self.ring.sort_by_key(|ring_timer| ring_timer.phase);
+        self.ring.sort_by_cached_key(|ring_timer| ring_timer.phase);
     }
 
     /// When the next timer in the ring expires.

@@ -3,6 +3,7 @@
 use super::measurements::{duration, replay};
 use super::timestamp::DAY;
 use super::{Log, LogEvent, Measurements, Ping, Position, Timestamp};
+use crate::numbers::sort_by_number;
 
 /// How many events are replayed: the worst ones.
 const MAX_EVENTS: usize = 300;
@@ -107,7 +108,7 @@ impl Measurements {
         let is_near = |event: &LogEvent| event.start.at <= margin && event.end() >= -margin;
         let mut events: Vec<LogEvent> =
             events.into_iter().filter_map(|event| event.since(alarm)).filter(is_near).collect();
-        events.sort_by(|a, b| b.severity().total_cmp(&a.severity()));
+        sort_by_number(&mut events, |event| -event.severity());
         events.truncate(MAX_EVENTS);
         // A cluster whose timeout tolerates the worst event needs a multiple of it to elect its first leader.
         let election = events.first().map_or(0.0, |worst| 4.0 * worst.severity().min(margin));

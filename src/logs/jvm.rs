@@ -5,6 +5,7 @@
 
 use super::{Pause, PauseLog, Position, Timestamp, after, leading_duration, leading_number, sorted};
 use crate::config::printable;
+use crate::numbers::sort_by_number;
 
 /// The time between two pauses, if the log has no times at all.
 const ASSUMED_GAP_SECONDS: f64 = 10.0;
@@ -217,7 +218,7 @@ fn name_of(text: &str) -> &str {
 
 /// Keeps the longer one of pauses that mostly overlap, such as a collection and its safepoint.
 fn without_duplicates(mut pauses: Vec<Pause>) -> Vec<Pause> {
-    pauses.sort_by(|a, b| a.start.at.total_cmp(&b.start.at));
+    sort_by_number(&mut pauses, |pause| pause.start.at);
     pauses.dedup_by(|next, kept| {
         let overlap = kept.start.at + kept.length - next.start.at;
         if overlap + TOLERANCE_SECONDS < kept.length.min(next.length) / 2.0 {

@@ -3,7 +3,7 @@
 use super::round_trips::one_way_loss;
 use super::{Log, LogEvent, PauseLog, PingLog, Timestamp};
 use crate::engine::time::Span;
-use crate::numbers::{precise_number, short_duration};
+use crate::numbers::{precise_number, short_duration, sort_by_number};
 
 /// How many outages, and how many events of each other kind, fit into a conditions file. The longest ones are kept.
 const MAX_OUTAGES: usize = 5000;
@@ -121,14 +121,14 @@ impl LogEvent {
 
 /// Keeps the sources only of the worst events.
 fn with_few_sources(mut events: Vec<LogEvent>) -> Vec<LogEvent> {
-    events.sort_by(|a, b| b.severity().total_cmp(&a.severity()));
+    sort_by_number(&mut events, |event| -event.severity());
     events.iter_mut().skip(DESCRIBED_EVENTS).for_each(|event| event.source.clear());
     events
 }
 
 /// A fault that replays events, as TOML.
 pub(super) fn replay(name: &str, nodes: &str, period: f64, mut events: Vec<LogEvent>) -> String {
-    events.sort_by(|a, b| a.start.at.total_cmp(&b.start.at));
+    sort_by_number(&mut events, |event| event.start.at);
     let row = |event: &LogEvent| {
         let (at, length) = (duration(event.start.at.min(period)), duration(event.length));
         let mut keys = vec![format!("kind = \"{}\", at = {at}, for = {length}", event.kind.word())];

@@ -159,7 +159,7 @@ fn after<'a>(text: &'a str, marker: &str) -> Option<&'a str> {
 
 fn sorted(values: impl Iterator<Item = f64>) -> Vec<f64> {
     let mut values: Vec<f64> = values.collect();
-    values.sort_by(f64::total_cmp);
+    values.sort_unstable_by(f64::total_cmp);
     values
 }
 

@@ -3,7 +3,7 @@
 use super::{Log, LogEvent, Position, file_error, jvm, prometheus};
 use crate::config::FileError;
 use crate::faults::ReplayKind;
-use crate::numbers::short_duration;
+use crate::numbers::{short_duration, sort_by_number};
 
 /// At least one pause.
 pub type PauseLog = Log<Pause>;
@@ -34,7 +34,7 @@ impl PauseLog {
     /// The `limit` longest pauses, the longest one first.
     pub(super) fn longest(&self, limit: usize) -> Vec<LogEvent> {
         let mut pauses: Vec<&Pause> = self.entries.iter().collect();
-        pauses.sort_by(|a, b| b.length.total_cmp(&a.length));
+        sort_by_number(&mut pauses, |pause| -pause.length);
         let event = |pause: &Pause| self.event(ReplayKind::Pause, pause.start, pause.length, &pause.cause);
         pauses.into_iter().take(limit).map(event).collect()
     }

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::{Log, Pause, PauseLog, Ping, PingLog, Position, Timestamp, file_error, median, sorted};
 use crate::config::{FileError, printable};
-use crate::numbers::{counted, short_duration};
+use crate::numbers::{counted, short_duration, sort_by_number};
 
 /// Labels that distinguish the series of one machine.
 const DETAIL_LABELS: [&str; 6] = ["__name__", "phase", "action", "cause", "gc", "quantile"];
@@ -175,7 +175,7 @@ pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
         }
         log.duration += step + last.unix - first.unix;
     }
-    log.entries.sort_by(|a, b| a.start.at.total_cmp(&b.start.at));
+    sort_by_number(&mut log.entries, |entry| entry.start.at);
     log.notes.push(match is_sum {
         true => format!(
             "All pauses within {} count as one; jvm_gc_pause_seconds_max is more exact.",

@@ -7,7 +7,7 @@ use super::Summary;
 use super::charts::{differ, number_axis, plotted_value, time_axis};
 use super::pareto::pareto_front;
 use super::setup::{list_text, range_text};
-use crate::numbers::{byte_rate, counted, how_often, short_duration, short_number};
+use crate::numbers::{byte_rate, counted, how_often, short_duration, short_number, sort_by_number};
 use crate::report::chart::NumberAxis;
 use crate::statistics::Estimate;
 
@@ -308,7 +308,7 @@ impl Alternatives<'_> {
         let points: Vec<[f64; 2]> = (0..self.all.len()).map(point).collect();
         let is_best = pareto_front(&points);
         let mut best: Vec<usize> = (0..points.len()).filter(|index| is_best[*index]).collect();
-        best.sort_by(|one, other| points[*one][0].total_cmp(&points[*other][0]));
+        sort_by_number(&mut best, |position| points[*position][0]);
         best
     }
 }

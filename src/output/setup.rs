@@ -151,9 +151,9 @@ pub(super) fn few_runs_note(replications: u32) -> Option<Block> {
 
 /// All values of the scenario, including the defaults.
 pub(super) fn all_values(scenario: &Scenario) -> Section {
-    let values = toml::Table::try_from(scenario).unwrap_or_default();
+    let values = toml::Value::try_from(scenario).ok();
     let keys = ["seed", "duration", "warmup", "cluster", "topology", "detector", "verdict", "network"];
-    let fact = |key: &str| Some((key.to_owned(), values.get(key)?.to_string()));
+    let fact = |key: &str| Some((key.to_owned(), values.as_ref()?.get(key)?.to_string()));
     let faults = scenario.own_faults().iter().filter_map(|fault| toml::Value::try_from(fault).ok());
     let faults = faults.enumerate().map(|(number, fault)| (format!("faults.{number}"), fault.to_string()));
     Section::new("All values", [Block::Facts(keys.into_iter().filter_map(fact).chain(faults).collect())])

@@ -93,7 +93,7 @@ fn lanes(label: &str, lanes: &[Lane], range: [f64; 2]) -> String {
         lines.push((lane.name.clone(), symbols.iter().map(|(symbol, _)| symbol).collect()));
         legend.extend(symbols.iter().map(|(symbol, meaning)| format!("{symbol} {meaning}")));
     }
-    legend.sort();
+    legend.sort_unstable();
     legend.dedup();
     let legend: String = legend.chunks(4).map(|line| format!("  {}\n", line.join("   "))).collect();
     above_axis(lines, label, range) + &legend

@@ -7,7 +7,7 @@ use crate::engine::traits::Latency;
 use crate::faults::replay::{Replay, ReplayEvent, ReplayKind};
 use crate::faults::{FaultConfig, StartTimes};
 use crate::latencies::LatencyDistribution;
-use crate::numbers::{percent, short_duration};
+use crate::numbers::{percent, short_duration, sort_by_number};
 use crate::scenario::{DeliveryConfig, Scenario};
 use crate::statistics;
 
@@ -173,7 +173,7 @@ impl Disturbances {
         // The start of a slow period makes a heartbeat late, just as a pause does.
         for kind in [ReplayKind::Outage, ReplayKind::Pause, ReplayKind::Delay] {
             let mut events: Vec<&ReplayEvent> = of_kind(kind).collect();
-            events.sort_by(|one, other| length(other).total_cmp(&length(one)));
+            sort_by_number(&mut events, |event| -length(event));
             let usual_length = events.get(MAX_RARE_EVENTS).map_or(0.0, |event| length(event));
             let (rare, frequent) = events
                 .split_at(events.partition_point(|event| SIMILAR_LENGTH * length(event) > usual_length));
@@ -238,7 +238,7 @@ impl Source {
     /// Events of members. Each length has its rate per node and second.
     fn new(name: String, is_pause: bool, lengths: impl Iterator<Item = (f64, f64)>) -> Source {
         let mut lengths: Vec<(f64, f64)> = lengths.collect();
-        lengths.sort_by(|one, other| other.0.total_cmp(&one.0));
+        sort_by_number(&mut lengths, |length| -length.0);
         let sums = lengths.into_iter().scan([0.0; 3], |sums, (length, rate)| {
             *sums = [length, sums[1] + rate, sums[2] + rate * length];
             Some(*sums)
@@ -281,7 +281,7 @@ impl Latencies {
                 log.events.iter().filter_map(|event| Some((median + event.delay?.seconds(), share(event)))),
             );
         }
-        slow.sort_by(|one, other| other.0.total_cmp(&one.0));
+        sort_by_number(&mut slow, |period| -period.0);
         let mut ranges = ranges(ordinary, 0.5);
         let size_class = |(latency, _): &(f64, f64)| (4.0 * libm::log2(*latency)).floor();
         for similar in slow.chunk_by(|one, other| size_class(one) == size_class(other)) {

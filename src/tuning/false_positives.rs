@@ -6,6 +6,7 @@ use super::goals::Bounds;
 use super::replay::rate_of_series;
 use super::watch::Watch;
 use crate::engine::network::Transport;
+use crate::numbers::sort_by_number;
 use crate::scenario::Scenario;
 use crate::topologies::{DetectionModel, IntervalMode, Phase, TopologyConfig};
 
@@ -252,7 +253,7 @@ impl Risks {
         };
         causes.push(Cause { name, share: before / total });
         causes.retain(|cause| cause.share >= 0.01);
-        causes.sort_by(|one, other| other.share.total_cmp(&one.share));
+        sort_by_number(&mut causes, |cause| -cause.share);
         causes
     }
 }

@@ -114,7 +114,7 @@ impl Settings {
             _ => Err(error(&format!("`{}` is not a value of {}", printable(word), printable(key)))),
         };
         let mut numbers = words.iter().map(number).collect::<Result<Vec<f64>, String>>()?;
-        numbers.sort_by(f64::total_cmp);
+        numbers.sort_unstable_by(f64::total_cmp);
         if range.is_some() {
             let within = numbers[0]..numbers[1];
             numbers.splice(1..1, axis.values.iter().copied().filter(|value| within.contains(value)));

@@ -89,7 +89,7 @@ fn scenarios_in(name: &str) -> Result<Option<Vec<String>>, CliError> {
                 names.push(file.to_string_lossy().into_owned());
             }
         }
-        names.sort();
+        names.sort_unstable();
         if names.is_empty() {
             let name = printable(name);
             return Err(CliError::InvalidInput(format!(

@@ -135,20 +135,21 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
     /// A node handles what was due during its pause.
     fn resume(&mut self, node_index: NodeIndex, scope: PauseScope, paused_node: PausedNode<EventOf<T>>) {
         let PausedNode { since, resume_order, delayed_events, .. } = paused_node;
-        let (before_checks, mut after_checks): (Vec<_>, Vec<_>) =
-            delayed_events.into_iter().partition(|(_, event)| match event {
-                ScheduledEvent::Arrival { .. }
-                | ScheduledEvent::ConnectionRefused(_)
-                | ScheduledEvent::MessageHandled { .. } => resume_order == ResumeOrder::MessagesFirst,
-                _ => false,
-            });
-        self.handle_delayed_events(before_checks);
+        let is_before_checks = |event: &EventOf<T>| {
+            use ScheduledEvent::{Arrival, ConnectionRefused, MessageHandled};
+            resume_order == ResumeOrder::MessagesFirst
+                && matches!(event, Arrival { .. } | ConnectionRefused(_) | MessageHandled { .. })
+        };
+        let is_declaration = |event: &EventOf<T>| matches!(event, ScheduledEvent::DeclareDeaths(..));
+        self.handle_delayed_events(&delayed_events, &is_before_checks);
         if scope == PauseScope::Process {
             self.run_missed_checks(node_index, since);
         }
         // Rate-limited declarations run directly after the checks.
-        after_checks.sort_by_key(|(_, event)| !matches!(event, ScheduledEvent::DeclareDeaths(..)));
-        self.handle_delayed_events(after_checks);
+        self.handle_delayed_events(&delayed_events, &is_declaration);
+        self.handle_delayed_events(&delayed_events, &|event| {
+            !is_before_checks(event) && !is_declaration(event)
+        });
     }
 
     /// An observer runs the checks that it has missed while it was paused.
@@ -165,8 +166,12 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
         }
     }
 
-    fn handle_delayed_events(&mut self, events: Vec<(Time, EventOf<T>)>) {
-        for (due_at, event) in events {
+    fn handle_delayed_events(
+        &mut self,
+        events: &[(Time, EventOf<T>)],
+        is_next: &dyn Fn(&EventOf<T>) -> bool,
+    ) {
+        for &(due_at, event) in events.iter().filter(|(_, event)| is_next(event)) {
             match event {
                 // It arrived at the host during the pause, so partitions no longer matter.
                 ScheduledEvent::Arrival { channel, in_flight } => {

@@ -32,7 +32,7 @@ impl<E> SimultaneousEvents<E> {
     }
 
     fn sort(&mut self) {
-        self.ranked.make_contiguous().sort_by_key(|(rank, _)| *rank);
+        self.ranked.make_contiguous().sort_by_cached_key(|(rank, _)| *rank);
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::CellRow;
 use crate::engine::time::Span;
+use crate::numbers::sort_by_number;
 use crate::output::alternatives::{
     Alternative, Alternatives, BYTES, Criterion, DETECTION, MainMeasures, evenly_spaced,
 };
@@ -137,7 +138,7 @@ impl SweptKey<'_> {
                 labels.iter().filter(|label| seen.insert(*label)).cloned().collect();
             let is_numeric = values.iter().all(|value| number(value).is_finite());
             if is_numeric {
-                values.sort_by(|one, other| number(one).total_cmp(&number(other)));
+                sort_by_number(&mut values, |value| number(value));
             }
             let is_clear = axis.path.matches('.').count() == 1
                 && axes.iter().filter(|other| last_part(other) == last_part(axis)).count() == 1;
@@ -206,7 +207,7 @@ fn curves(
     let mut groups = Vec::from_iter(groups);
     groups.sort_by_key(|(_, indices)| indices[0]);
     let curve = |(name, mut indices): (String, Vec<usize>)| {
-        indices.sort_by(|one, other| position(one).total_cmp(&position(other)));
+        sort_by_number(&mut indices, |index| position(index));
         let mut curve = Curve { name, ..Curve::default() };
         for index in evenly_spaced(&indices, MAX_POINTS_PER_CURVE) {
             let Some(estimate) = settings.estimate(index, criterion) else { continue };

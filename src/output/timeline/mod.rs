@@ -16,7 +16,7 @@ use crate::engine::simulation::RunControl;
 use crate::engine::time::Time;
 use crate::engine::traits::{Authority, Opinion};
 use crate::metrics::RunRecord;
-use crate::numbers::{counted, format_number, short_duration};
+use crate::numbers::{counted, format_number, short_duration, sort_by_number};
 use crate::report::Block;
 use crate::report::chart::{Chart, ConditionPeriod, Drawing, Lane, NodeCondition, OpinionPeriod};
 use crate::runner::{RunCost, RunnerError, ScenarioRunner};
@@ -203,7 +203,7 @@ impl<'a> Timeline<'a> {
                 observers.contains(&opinion.observer)
                     || (observers.len() < MAX_OBSERVERS && observers.insert(opinion.observer.clone()))
             });
-            opinions.sort_by(|one, other| one.from.total_cmp(&other.from));
+            sort_by_number(&mut opinions, |opinion| opinion.from);
             Lane { name: self.scenario.node_name(*node), states: self.states(*node, window), opinions }
         };
         self.nodes.iter().map(lane).collect()
@@ -223,7 +223,7 @@ impl<'a> Timeline<'a> {
         let terms = terms.map(|term| period(term.seconds(), NodeCondition::Leader, ""));
         let mut states: Vec<_> =
             faults.chain(terms).filter(|state| state.from < end && state.until > start).collect();
-        states.sort_by(|one, other| one.from.total_cmp(&other.from));
+        sort_by_number(&mut states, |state| state.from);
         states
     }
 

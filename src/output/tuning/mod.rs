@@ -9,7 +9,7 @@ pub use data::{write_tuning, write_tuning_json};
 use crate::metrics::Statistic;
 use crate::numbers::{
     byte_rate, counted, format_number, format_seconds, percent, round_to_two_digits, short_duration,
-    short_number,
+    short_number, sort_by_number,
 };
 use crate::report::chart::{AxisUnit, Chart, Curve, Drawing, NumberAxis, VerticalLine};
 use crate::report::{Block, Report, ReportTable, Section};
@@ -324,7 +324,7 @@ fn chart(tuning: &Tuning) -> Option<Chart> {
         [candidate.interval.seconds(), candidate.false_positives.high.max(NEGLIGIBLE * goal.limit)]
     };
     let mut points: Vec<[f64; 2]> = all.map(point).filter(|[_, rate]| rate.is_finite()).collect();
-    points.sort_by(|one, other| one[0].total_cmp(&other[0]));
+    sort_by_number(&mut points, |point| point[0]);
     let (first, last) = (*points.first()?, *points.last()?);
     let curve = |name: &str, points| Curve { name: name.to_owned(), points, ..Curve::default() };
     let axis = |label: String, unit| NumberAxis { label, unit, logarithmic: true };
