@@ -79,6 +79,21 @@ fn results_do_not_depend_on_the_number_of_threads() {
 }
 
 #[test]
+fn results_are_the_same_without_the_fast_path() {
+    let folder = scratch("determinism-fast-path");
+    let fast = results(&folder, "fast", &[]);
+    let slow = results(&folder, "slow", &["--no-fast-path"]);
+    let events = |name: &str| {
+        let manifest = fs::read_to_string(folder.join(name).join("manifest.toml")).expect("it can be read");
+        manifest.parse::<toml::Table>().expect("it is TOML")["events"].as_integer()
+    };
+    assert!(events("fast") < events("slow"), "the option has no effect");
+    for (name, file) in &fast {
+        assert!(slow[name] == *file, "{name} differs");
+    }
+}
+
+#[test]
 fn each_seed_gives_another_result() {
     let folder = scratch("determinism-seeds");
     let [one, two, three] = ["1", "2", "3"].map(|seed| {

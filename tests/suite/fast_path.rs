@@ -185,6 +185,27 @@ fn many_more_random_scenarios_have_the_same_results() {
 }
 
 #[test]
+fn a_reply_that_arrives_after_counted_rounds_has_the_same_effect() {
+    let text = r"
+        seed = 299649
+        duration = '150s'
+        warmup = '0s'
+        cluster.nodes = 8
+        topology = { kind = 'centralized', acknowledge = true, announce = true, interval = '1s', schedule = 'fixed-delay', jitter = [-0.9, 0.9] }
+        network = { latency = { kind = 'log-normal', median = '20ms', p99 = '50ms', floor = '30ms' }, loss = 0.0, links = [{ from = 'n0..n1', to = 'all', loss = 0.1, transport = 'tcp' }] }
+        detector = { kind = 'chen', margin = '2s', check = { every = '1s' }, late_heartbeats = 'count' }
+        verdict = { successes = 3 }
+        faults = [
+          { kind = 'crash', nodes = 'each', every = '31s', for = '2.9s' },
+          { kind = 'pause', nodes = 'random:2', on_resume = 'messages', at = { between = ['0s', '2m'] }, for = { kind = 'exponential', mean = '4s' } },
+          { kind = 'pause', nodes = 'm0', at = '23s', for = '25s' },
+          { kind = 'crash', nodes = 'all', every = '31s', for = { kind = 'exponential', mean = '4s' } },
+        ]";
+    let document = Document::parse("late.toml", text).expect("it is TOML");
+    compare_both_ways(&Scenario::read(&document, FileLoader::default()).expect("it is valid"), text);
+}
+
+#[test]
 fn what_a_scan_finds_after_a_pause_does_not_depend_on_earlier_checks() {
     for start in 20..28 {
         let text = format!(
