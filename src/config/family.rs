@@ -4,7 +4,7 @@
 ///
 /// Each line `"kind" => module::Member,` names a file `module.rs` beside the list. It contains a type `Member` that is
 /// declared with [`table!`](crate::table).
-/// `seen as dyn Trait` adds the method `member()`, which returns the member as a trait object. `visited by Visitor` adds
+/// `seen as dyn Trait` adds the method `implementation()`, which returns the member as a trait object. `visited by Visitor` adds
 /// the method `visit()`, which passes the member with its own type, so that code is compiled separately for each member.
 #[macro_export]
 macro_rules! family {

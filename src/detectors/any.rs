@@ -113,7 +113,7 @@ impl<'a> Detector for AnyDetector<'a> {
 pub trait DynDetector: Sync {
     /// This detector as an [`AnyDetector`].
     fn as_any_detector(&self) -> AnyDetector<'_>;
-    /// Starts a history that knows its detector.
+    /// Starts a history that holds a reference to this detector.
     fn start_boxed(&self, now: Time) -> Box<dyn DynHistory + '_>;
 }
 
@@ -127,7 +127,7 @@ impl<D: Detector> DynDetector for D {
     }
 
     fn start_boxed(&self, now: Time) -> Box<dyn DynHistory + '_> {
-        Box::new(WithDetector { detector: self, history: self.start(now) })
+        Box::new(HistoryWithDetector { detector: self, history: self.start(now) })
     }
 }
 
@@ -141,12 +141,12 @@ pub trait DynHistory {
     fn trusted_again(&mut self);
 }
 
-struct WithDetector<'a, D: Detector> {
+struct HistoryWithDetector<'a, D: Detector> {
     detector: &'a D,
     history: D::History,
 }
 
-impl<D: Detector> DynHistory for WithDetector<'_, D> {
+impl<D: Detector> DynHistory for HistoryWithDetector<'_, D> {
     fn heartbeat_received(&mut self, arrival: HeartbeatArrival) {
         self.detector.heartbeat_received(&mut self.history, arrival);
     }

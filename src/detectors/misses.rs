@@ -131,11 +131,13 @@ impl Misses {
         self.count_by == Some(MissCounting::Ticks)
     }
 
+    #[inline]
     fn missed_time(&self) -> Span {
         self.missed_time_of(self.interval)
     }
 
     /// The time in which `misses` heartbeats are missed, if they are due every `period`.
+    #[inline]
     fn missed_time_of(&self, period: Span) -> Span {
         period.times(u64::from(self.misses))
     }

@@ -56,7 +56,7 @@ impl Window {
     /// The mean; 0 without values.
     #[inline]
     pub(super) fn mean(&self) -> f64 {
-        if self.values.is_empty() { 0.0 } else { self.sum as f64 / f64::from(self.len()) }
+        if self.values.is_empty() { 0.0 } else { to_f64(self.sum) / f64::from(self.len()) }
     }
 
     /// The population variance; 0 without values.
@@ -67,12 +67,12 @@ impl Window {
         }
         // Computed around an integer near the mean, so that large numbers are subtracted exactly.
         let count = i128::from(self.len());
-        let centre = self.mean() as i128;
+        let centre = i128::from(self.mean() as i64);
         let count_times_centre = product(count, centre);
         let about_centre = self.squares - product(2 * centre, self.sum) + product(count_times_centre, centre);
-        let offset = (self.sum - count_times_centre) as f64;
+        let offset = to_f64(self.sum - count_times_centre);
         let count = f64::from(self.len());
-        ((about_centre as f64 - offset * offset / count) / count).max(0.0)
+        ((to_f64(about_centre) - offset * offset / count) / count).max(0.0)
     }
 
     /// Heap memory of a window of `max_values` after `pushed` values.
@@ -80,6 +80,16 @@ impl Window {
         // The capacity may have just doubled.
         (2.0 * pushed).min(f64::from(max_values)) * Self::BYTES_PER_VALUE
     }
+}
+
+/// The same as `value as f64`, but faster if the value fits into 64 bits.
+#[inline]
+fn to_f64(value: i128) -> f64 {
+    #[inline(never)]
+    fn large(value: i128) -> f64 {
+        value as f64
+    }
+    i64::try_from(value).map_or_else(|_| large(value), |small| small as f64)
 }
 
 /// Cannot overflow: see [`Window::MAX_VALUE`]. An overflow check would cost more than the rest of `push`.

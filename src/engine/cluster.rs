@@ -88,6 +88,7 @@ impl Cluster {
     }
 
     /// The numbers of all nodes with this role.
+    #[inline]
     pub const fn range(self, role: NodeRole) -> Range<u32> {
         let monitors = self.members;
         let coordinators = monitors + self.monitors;
@@ -101,16 +102,19 @@ impl Cluster {
     }
 
     /// All nodes with this role.
+    #[inline]
     pub fn nodes_with_role(self, role: NodeRole) -> impl Iterator<Item = NodeId> + Clone {
         node_ids(self.range(role))
     }
 
     /// All members.
+    #[inline]
     pub fn all_members(self) -> impl Iterator<Item = NodeId> + Clone {
         self.nodes_with_role(NodeRole::Member)
     }
 
     /// All monitors.
+    #[inline]
     pub fn all_monitors(self) -> impl Iterator<Item = NodeId> + Clone {
         self.nodes_with_role(NodeRole::Monitor)
     }
@@ -160,6 +164,7 @@ impl Cluster {
     }
 }
 
+#[inline]
 fn node_ids(range: Range<u32>) -> impl Iterator<Item = NodeId> + Clone {
     range.map(NodeId)
 }

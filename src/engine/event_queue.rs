@@ -23,6 +23,8 @@ pub struct Queue<E> {
     /// index in `opened`. Entries before `cursor` are already delivered.
     order: Vec<u64>,
     cursor: usize,
+    /// How many events at the end of `opened` are not in `order` yet.
+    unordered: usize,
     /// How many low bits of an entry of `order` hold the index.
     index_bits: u32,
     /// `LEVELS × SLOTS` slots, lowest level first.
@@ -42,7 +44,7 @@ const INDEX_BITS: u32 = 12;
 /// How many events a slot of this level can have to be sorted as a whole. Larger slots are distributed.
 ///
 /// Sorting thousands of events is faster than distributing them. But events that are scheduled into an open
-/// slot are sorted in one by one, so slots that cover a long time are opened only with few events. In the
+/// slot must be inserted in order, so slots that cover a long time are opened only with few events. In the
 /// longest ones, the time and the index do not fit into 64 bits.
 const fn sortable(level: usize) -> usize {
     match level {
@@ -83,6 +85,7 @@ impl<E: Copy> Queue<E> {
             opened: Vec::new(),
             order: Vec::new(),
             cursor: 0,
+            unordered: 0,
             index_bits: INDEX_BITS,
             slots: vec![QueueSlot::default(); LEVELS * SLOTS],
             occupied: [[0; SLOTS / 64]; LEVELS],
@@ -95,23 +98,44 @@ impl<E: Copy> Queue<E> {
     pub fn push(&mut self, time: Time, event: E) {
         let entry = QueueEntry { time: time.nanos(), event };
         if entry.time < self.opened_until {
-            self.insert_opened(entry);
+            self.opened.push(entry);
+            self.unordered += 1;
         } else {
             self.insert(entry);
         }
     }
 
-    /// Adds an event to the open slot.
+    /// Adds the new events of the open slot to `order`. Sorts again if there are many, and otherwise inserts each one.
     #[inline(never)]
-    fn insert_opened(&mut self, entry: QueueEntry<E>) {
-        let index = self.opened.len() as u64;
-        if index >> self.index_bits > 0 {
+    fn order_new_events(&mut self) {
+        let new = self.opened.len() - std::mem::take(&mut self.unordered)..self.opened.len();
+        if new.end as u64 > 1 << self.index_bits {
             self.close_slot();
-            return self.insert(entry);
+            new.for_each(|index| self.insert(self.opened[index]));
+        } else if new.len() > (self.order.len() - self.cursor) / 2 {
+            self.append_to_order(new.start);
+        } else {
+            new.for_each(|index| self.insert_into_order(index));
         }
-        self.opened.push(entry);
-        let key = (entry.time - self.base) << self.index_bits | index;
-        let earlier = self.order[self.cursor..].partition_point(|other| *other < key);
+    }
+
+    /// Adds the events of `opened` from this index on, and sorts again.
+    fn append_to_order(&mut self, first: usize) {
+        let (base, bits, start) = (self.base, self.index_bits, self.order.len());
+        let new = &self.opened[first..];
+        self.order.resize(start + new.len(), 0);
+        let keys = &mut self.order[start..][..new.len()];
+        for (position, entry) in new.iter().enumerate() {
+            // The index in the low bits keeps simultaneous events in the order in which they were scheduled.
+            keys[position] = (entry.time - base) << bits | (first + position) as u64;
+        }
+        self.order[self.cursor..].sort_unstable();
+    }
+
+    fn insert_into_order(&mut self, index: usize) {
+        let key = (self.opened[index].time - self.base) << self.index_bits | index as u64;
+        let (Ok(earlier) | Err(earlier)) =
+            self.order[self.cursor..].binary_search_by_key(&key, |other| *other);
         let position = self.cursor + earlier;
         // Moves the earlier or the later events, whichever are fewer.
         if self.cursor > 0 && earlier < self.order.len() - position {
@@ -143,6 +167,9 @@ impl<E: Copy> Queue<E> {
     /// opened.
     #[inline(always)]
     pub fn pop_before(&mut self, limit: Time, on_open: impl FnMut(&E)) -> Option<(Time, E)> {
+        if self.unordered > 0 {
+            self.order_new_events();
+        }
         if self.cursor >= self.order.len() {
             if limit.nanos() <= self.opened_until || !self.open_next_slot(limit.nanos()) {
                 return None;
@@ -153,7 +180,7 @@ impl<E: Copy> Queue<E> {
         Some((time, self.take_opened().event))
     }
 
-    /// Directly after an event was removed: whether another one has the same time.
+    /// Directly after an event was removed: whether another one has the same time. Ignores events scheduled since then.
     #[inline(always)]
     pub fn has_more_at(&self, time: Time) -> bool {
         self.next_opened_time() == Some(time)
@@ -161,7 +188,7 @@ impl<E: Copy> Queue<E> {
 
     /// Whether no event is waiting.
     pub fn is_empty(&self) -> bool {
-        self.cursor == self.order.len() && self.earliest_slot().is_none()
+        self.cursor == self.order.len() && self.unordered == 0 && self.earliest_slot().is_none()
     }
 
     #[inline(always)]
@@ -227,17 +254,7 @@ impl<E: Copy> Queue<E> {
         self.index_bits = if level == 0 { u32::BITS } else { INDEX_BITS };
         self.cursor = 0;
         self.order.clear();
-        let (base, bits) = (self.base, self.index_bits);
-        // The index in the low bits keeps simultaneous events in the order in which they were scheduled.
-        self.order.extend(
-            self.opened
-                .iter()
-                .enumerate()
-                .map(|(position, entry)| (entry.time - base) << bits | position as u64),
-        );
-        if level > 0 {
-            self.order.sort_unstable();
-        }
+        self.append_to_order(0);
     }
 
     /// Inserts the events of a large slot again, now at lower levels.
@@ -300,7 +317,7 @@ impl<E: Copy> ChunkArena<E> {
         while remaining > 0 {
             let count = remaining.min(CHUNK);
             let start = chunk as usize * CHUNK;
-            opened.extend(self.cells[start..start + count].iter().copied());
+            opened.extend_from_slice(&self.cells[start..start + count]);
             remaining -= count;
             chunk = self.release(chunk);
         }

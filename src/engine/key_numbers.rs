@@ -1,13 +1,13 @@
-//! Numbers links in the order of their first use.
+//! Assigns consecutive numbers to keys, such as links or nodes, in the order of their first use.
 //!
-//! Data per link can then be stored in vectors. The hash table is never iterated, so its order cannot affect
+//! Data per key can then be stored in vectors. The hash table is never iterated, so its order cannot affect
 //! results.
 
 use crate::engine::rng::mix;
 
-/// Maps links to consecutive numbers.
-#[derive(Debug, Default)]
-pub(super) struct LinkNumbers {
+/// Maps keys to consecutive numbers.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct KeyNumbers {
     /// An open-addressing hash table of keys and numbers. Its size is a power of two.
     slots: Vec<(u64, u32)>,
     count: u32,
@@ -16,9 +16,9 @@ pub(super) struct LinkNumbers {
 /// Marks a free slot.
 const FREE: u32 = u32::MAX;
 
-impl LinkNumbers {
+impl KeyNumbers {
     /// The number of `key`, and whether it is new.
-    pub(super) fn number(&mut self, key: u64) -> (usize, bool) {
+    pub(crate) fn number(&mut self, key: u64) -> (usize, bool) {
         // At most seven eighths of the slots are in use.
         if self.slots.len() * 7 <= self.count as usize * 8 {
             self.grow();
@@ -33,7 +33,18 @@ impl LinkNumbers {
         (self.count as usize - 1, true)
     }
 
+    /// The number of `key`, if it has one.
+    #[inline]
+    pub(crate) fn get(&self, key: u64) -> Option<usize> {
+        if self.slots.is_empty() {
+            return None;
+        }
+        let (_, number) = self.slots[self.slot(key)];
+        (number != FREE).then_some(number as usize)
+    }
+
     /// The slot of `key`, or the free slot for it.
+    #[inline]
     fn slot(&self, key: u64) -> usize {
         let mask = self.slots.len() - 1;
         let mut position = mix(key) as usize & mask;
@@ -55,15 +66,17 @@ impl LinkNumbers {
 
 #[cfg(test)]
 mod tests {
-    use super::LinkNumbers;
+    use super::KeyNumbers;
 
     #[test]
-    fn a_link_keeps_its_number() {
-        let mut link_numbers = LinkNumbers::default();
+    fn a_key_keeps_its_number() {
+        let mut numbers = KeyNumbers::default();
         let key = |link: u64| ((link % 7) << 32) + link / 7;
         for link in 0..10_000 {
-            assert_eq!(link_numbers.number(key(link)), (link as usize, true));
-            assert_eq!(link_numbers.number(key(link / 2)), (link as usize / 2, false));
+            assert_eq!(numbers.get(key(link)), None);
+            assert_eq!(numbers.number(key(link)), (link as usize, true));
+            assert_eq!(numbers.get(key(link)), Some(link as usize));
+            assert_eq!(numbers.number(key(link / 2)), (link as usize / 2, false));
         }
     }
 }

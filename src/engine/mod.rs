@@ -9,6 +9,7 @@ pub mod event_queue;
 pub mod exchange;
 pub mod fault_effect;
 pub mod frequency;
+pub(crate) mod key_numbers;
 pub mod monitoring;
 pub mod network;
 pub mod node_order;

@@ -3,7 +3,6 @@
 mod burst_loss;
 mod degradation;
 mod delivery;
-mod link_numbers;
 mod link_overrides;
 pub mod partitions;
 mod stable_link;
@@ -206,7 +205,7 @@ impl MessageKey {
     /// no time reaches.
     #[inline]
     fn stream_index(self) -> u64 {
-        /// Each byte with its bits reversed. Most messages need no more, and this is faster.
+        /// `u64::reverse_bits` of 0 to 255. The lookup is faster, and covers most messages.
         static REVERSED: [u64; 256] = {
             let (mut reversed, mut byte) = ([0; 256], 0);
             while byte < 256 {

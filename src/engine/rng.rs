@@ -88,7 +88,7 @@ impl RandomStreams {
 
 impl RandomSource {
     /// The stream of an entity and an index.
-    #[inline]
+    #[inline(always)]
     pub fn at(self, entity: u64, index: u64) -> Random {
         self.by_time(entity, index).at(Time::ZERO)
     }
@@ -137,24 +137,38 @@ impl Random {
 
 /// A probability that is tested many times. It gives the same results as [`Random::chance`], but faster.
 #[derive(Clone, Copy, Debug)]
-pub struct Chance(u64);
+pub struct Chance {
+    /// The probability in units of 2⁻⁵³.
+    threshold: u64,
+    /// The same in units of 2⁻⁶⁴, with the 37 lowest bits set.
+    upper_bound: u64,
+}
 
 impl Chance {
     /// Converts a probability.
     pub fn new(probability: f64) -> Chance {
-        Chance((probability * (1u64 << 53) as f64).ceil() as u64)
+        let threshold = (probability * (1u64 << 53) as f64).ceil() as u64;
+        Chance { threshold, upper_bound: threshold.saturating_mul(1 << 11) | u64::MAX >> 27 }
     }
 
     /// Whether it is above zero.
     #[inline]
     pub fn is_possible(self) -> bool {
-        self.0 > 0
+        self.threshold > 0
     }
 
     /// Returns true with this probability.
     #[inline]
-    pub fn occurs(self, mut random: Random) -> bool {
-        random.bits() >> 11 < self.0
+    pub fn occurs(self, random: Random) -> bool {
+        let bits = mix_high_bits(random.state.wrapping_add(STEP));
+        // If the probability is small, the high bits almost always rule the event out.
+        bits <= self.upper_bound && self.occurs_exactly(bits)
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn occurs_exactly(self, bits: u64) -> bool {
+        mix_low_bits(bits) >> 11 < self.threshold
     }
 }
 
@@ -186,17 +200,39 @@ const STEP: u64 = 0x9e37_79b9_7f4a_7c15;
 /// This is the finalizer of SplitMix64 (Steele, Lea and Flood, 2014) with the constants of Evensen's
 /// "moremur".
 #[inline]
-pub fn mix(mut x: u64) -> u64 {
+pub fn mix(x: u64) -> u64 {
+    mix_low_bits(mix_high_bits(x))
+}
+
+/// The last step of [`mix`]. It does not change the 27 highest bits.
+#[inline]
+fn mix_low_bits(x: u64) -> u64 {
+    x ^ (x >> 27)
+}
+
+/// [`mix`] without its last step.
+#[inline]
+fn mix_high_bits(mut x: u64) -> u64 {
     x ^= x >> 27;
     x = x.wrapping_mul(0x3c79_ac49_2ba7_b653);
     x ^= x >> 33;
-    x = x.wrapping_mul(0x1c69_b3f7_4ac4_ae35);
-    x ^ (x >> 27)
+    x.wrapping_mul(0x1c69_b3f7_4ac4_ae35)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_chance_occurs_exactly_if_the_random_fraction_is_below_it() {
+        for index in 0..1000 {
+            let mut random = RandomStreams::new(1, 0).of(RandomPurpose::Loss).at(0, index);
+            let (start, fraction) = (random, random.fraction());
+            for probability in [0.0, 0.01, fraction.next_down(), fraction, fraction.next_up(), 1.0] {
+                assert_eq!(Chance::new(probability).occurs(start), fraction < probability, "{probability}");
+            }
+        }
+    }
 
     #[test]
     fn a_stream_does_not_depend_on_other_streams() {

@@ -140,7 +140,7 @@ pub fn simulate<T: Topology, D: Detector>(
     let mut detectors: Vec<FailureDetector<D>> = (0..).zip(settings).map(detector).collect();
     detectors[0].event_log = run.event_filter.clone().map(|filter| Box::new(EventLog::new(filter)));
     let state = SimulationState::new(topology, properties, run, detectors, !control.no_fast_path);
-    let mut simulation = Simulation::start(state);
+    let mut simulation = EventLoop::start(state);
     simulation.run(control).map(|()| simulation.finish())
 }
 
@@ -244,21 +244,21 @@ type DeliveredOf<T> = (u8, InFlight<<T as Topology>::Message>);
 
 type EventOf<T> = ScheduledEvent<<T as Topology>::Message, <T as Topology>::Timer>;
 
-struct Simulation<'a, T: Topology, D: Detector> {
+struct EventLoop<'a, T: Topology, D: Detector> {
     topology: &'a T,
     /// The memory of each node, by [`NodeIndex`].
     nodes: Vec<T::Node>,
     state: SimulationState<'a, T, D>,
 }
 
-impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
+impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     fn start(mut state: SimulationState<'a, T, D>) -> Self {
         let SimulationState { topology, run, .. } = state;
         let nodes = (0..run.cluster.nodes())
             .map(|node_index| state.start_node(topology, NodeIndex(node_index)))
             .collect();
         state.periodic_timers.start();
-        Simulation { topology, nodes, state }
+        EventLoop { topology, nodes, state }
     }
 
     /// Handles all events. Returns `None` if the run was stopped.
@@ -271,16 +271,19 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
             let timer_time = self.state.periodic_timers.next_time();
             let next_time = fault_time.min(timer_time);
             // An event in the queue must wait if a fault or a periodic timer is due at the same time.
-            if let Some((now, event)) = self.state.next_before(next_time) {
+            // Events from the queue never change `next_time`.
+            while let Some((now, event)) = self.state.next_before(next_time) {
                 if self.state.queue.has_more_at(now) {
                     self.handle_simultaneous(now, event, &mut reported, control)?;
                 } else {
                     self.state.advance(now);
-                    if !self.try_fast_path(event) {
+                    if !self.try_fast_path(&event) {
                         self.handle_event(event);
                     }
                 }
-            } else if next_time > self.state.run.end {
+                self.report_progress(&mut reported, control)?;
+            }
+            if next_time > self.state.run.end {
                 reported.update(self.state.events, 1.0, control);
                 return Some(());
             } else if let Some((_, fault_event)) = next_fault.filter(|_| fault_time <= timer_time) {
@@ -308,7 +311,7 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
         self.state.collect_simultaneous(first);
         while let Some(event) = self.state.next_simultaneous() {
             self.state.advance(now);
-            if !self.try_fast_path(event) {
+            if !self.try_fast_path(&event) {
                 self.handle_event_out_of_line(event);
             }
             self.report_progress(reported, control)?;
@@ -387,11 +390,11 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
     /// Passes new opinions of the detectors to their observers, and schedules delayed declarations.
     #[inline]
     fn notify_observers(&mut self) {
-        if self.state.can_have_notifications {
+        if self.state.can_have_notifications
+            && self.state.detectors.iter().any(|detector| !detector.notifications.is_empty())
+        {
             for detector in 0..self.state.detectors.len() {
-                if !self.state.detectors[detector].notifications.is_empty() {
-                    self.handle_notifications_of(detector);
-                }
+                self.handle_notifications_of(detector);
             }
         }
     }

@@ -91,10 +91,14 @@ impl Span {
 
     /// Rounds to the nearest nanosecond, between zero and [`Span::LONGEST`]. Heavy-tailed distributions can
     /// return longer samples.
+    #[inline]
     pub fn from_seconds(seconds: f64) -> Span {
         let nanos = seconds * 1e9 + 0.5;
-        // NaN becomes 0. Converting to a signed integer is faster.
-        Span(if nanos > 0.0 { nanos.min(Self::LONGEST.0 as f64) as i64 as u64 } else { 0 })
+        // The conversion to 32 bits is faster, and enough for most latencies. NaN becomes 0.
+        if nanos < f64::from(u32::MAX) {
+            return Span(u64::from(nanos as u32));
+        }
+        Span((nanos as u64).min(Self::LONGEST.0))
     }
 
     /// The duration in nanoseconds.
@@ -108,11 +112,13 @@ impl Span {
     }
 
     /// Multiplies by a whole number, up to [`Span::LONGEST`].
+    #[inline]
     pub fn times(self, count: u64) -> Span {
         Span(self.0.saturating_mul(count).min(Self::LONGEST.0))
     }
 
     /// Multiplies by a factor and rounds to the nearest nanosecond, up to [`Span::LONGEST`].
+    #[inline]
     pub fn scaled(self, factor: f64) -> Span {
         let nanos = self.0 as f64 * factor + 0.5;
         Span((nanos as u64).min(Self::LONGEST.0))
@@ -129,6 +135,7 @@ impl Span {
     }
 
     /// Multiplies by a number from 0 to 1.
+    #[inline]
     pub fn fraction(self, fraction: f64) -> Span {
         Span(((self.0 as i64 as f64 * fraction) as i64).max(0) as u64)
     }

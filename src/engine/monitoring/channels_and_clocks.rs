@@ -272,6 +272,7 @@ impl<D: Detector> Detector for AdjustedDetector<'_, D> {
         self.detector.start(now)
     }
 
+    #[inline]
     fn heartbeat_received(&self, history: &mut D::History, arrival: HeartbeatArrival) {
         self.detector.heartbeat_received(history, arrival);
     }
@@ -300,6 +301,7 @@ impl<D: Detector> Detector for AdjustedDetector<'_, D> {
         self.detector.trusted_again(history);
     }
 
+    #[inline(always)]
     fn deadline(&self, history: &D::History) -> Time {
         let deadline = self.detector.deadline(history);
         if self.is_plain || deadline >= Time::AFTER_ANY_RUN {

@@ -1,13 +1,13 @@
 //! Packet loss in bursts. Each link has its own state, which can change with each message.
 
 use super::BurstLoss;
-use super::link_numbers::LinkNumbers;
+use crate::engine::key_numbers::KeyNumbers;
 use crate::engine::rng::{RandomPurpose, RandomSource, RandomStreams};
 
 /// The state of each link that has carried a message.
 pub(super) struct BurstStates {
     source: RandomSource,
-    link_numbers: LinkNumbers,
+    link_numbers: KeyNumbers,
     /// Whether each link is bad, by link number.
     bad: Vec<bool>,
 }
@@ -30,7 +30,7 @@ impl BurstStates {
     pub(super) fn new(streams: RandomStreams) -> BurstStates {
         BurstStates {
             source: streams.of(RandomPurpose::BurstLoss),
-            link_numbers: LinkNumbers::default(),
+            link_numbers: KeyNumbers::default(),
             bad: Vec::new(),
         }
     }

@@ -9,14 +9,14 @@
 //!
 //! A sender that restarts opens new connections, so unfinished messages of the old process block nothing.
 
-use super::link_numbers::LinkNumbers;
 use super::{Link, derived_id};
+use crate::engine::key_numbers::KeyNumbers;
 use crate::engine::time::Span;
 
 /// All TCP connections of a run.
 #[derive(Debug, Default)]
 pub struct TcpConnections<M> {
-    link_numbers: LinkNumbers,
+    link_numbers: KeyNumbers,
     /// By link number.
     connections: Vec<TcpConnection>,
     /// The messages in transit, as linked lists: one per connection, and one of free entries that are used
@@ -84,7 +84,7 @@ impl<M: Copy> TcpConnections<M> {
     /// No connection is open.
     pub fn new() -> TcpConnections<M> {
         TcpConnections {
-            link_numbers: LinkNumbers::default(),
+            link_numbers: KeyNumbers::default(),
             connections: Vec::new(),
             segments: Vec::new(),
             free: None,

@@ -1,7 +1,7 @@
 //! The host of a crashed process closes its TCP connections, so that observers notice the crash at once.
 
 use super::state::SimulationState;
-use super::{PackedTime, ScheduledEvent, Simulation};
+use super::{EventLoop, PackedTime, ScheduledEvent};
 use crate::engine::monitoring::IndexPair;
 use crate::engine::network::{Delivery, MessageKey, SendAttempt, Transport};
 use crate::engine::node_order::NodeIndex;
@@ -79,7 +79,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 /// The retransmission timeout doubles this many times at most.
 const MAX_DOUBLINGS: u8 = 20;
 
-impl<T: Topology, D: Detector> Simulation<'_, T, D> {
+impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
     /// An observer learns that a connection is closed.
     #[cold]
     pub(super) fn connection_closed(&mut self, close: ConnectionClose) {

@@ -14,7 +14,7 @@ mod interference;
 mod stretch;
 
 use super::state::SimulationState;
-use super::{EventOf, Run, ScheduledEvent, Simulation};
+use super::{EventLoop, EventOf, Run, ScheduledEvent};
 use crate::engine::cluster::NodeId;
 use crate::engine::exchange::{
     ClusterView, Exchange, ReceiverTimes, ReplyMeaning, RoundDeadline, RoundTimes,
@@ -86,13 +86,13 @@ impl FastPath<'_> {
     }
 }
 
-impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
+impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     /// If the event is a timer whose rounds can be counted, counts them, sets the timer again and returns true.
     #[inline(always)]
-    pub(super) fn try_fast_path(&mut self, event: EventOf<T>) -> bool {
-        self.state.fast_path.is_some()
-            && matches!(event, ScheduledEvent::Timer { .. } | ScheduledEvent::PeriodicTimer(_))
-            && self.skip_timer(event).is_some()
+    pub(super) fn try_fast_path(&mut self, event: &EventOf<T>) -> bool {
+        matches!(event, ScheduledEvent::Timer { .. } | ScheduledEvent::PeriodicTimer(_))
+            && self.state.fast_path.is_some()
+            && self.skip_timer(*event).is_some()
     }
 
     #[inline(never)]

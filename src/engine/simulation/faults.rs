@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use super::paused_nodes::{PausedNode, TimerPosition};
 use super::state::SimulationState;
-use super::{EventOf, InFlight, ScheduledEvent, Simulation};
+use super::{EventLoop, EventOf, InFlight, ScheduledEvent};
 use crate::engine::cluster::NodeId;
 use crate::engine::event_log::{ActiveFault, Event, MessageStep};
 use crate::engine::monitoring::IndexPair;
@@ -20,7 +20,7 @@ use crate::engine::traits::{
     ResumeOrder, Topology,
 };
 
-impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
+impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     pub(super) fn apply_fault_event(&mut self, fault_event: &'a FaultEvent) {
         match fault_event {
             FaultEvent::Begin { fault_id, target, effect } => self.start_fault(*fault_id, *target, effect),
@@ -169,9 +169,9 @@ impl<'a, T: Topology, D: Detector> Simulation<'a, T, D> {
     fn handle_delayed_events(
         &mut self,
         events: &[(Time, EventOf<T>)],
-        is_next: &dyn Fn(&EventOf<T>) -> bool,
+        should_handle: &dyn Fn(&EventOf<T>) -> bool,
     ) {
-        for &(due_at, event) in events.iter().filter(|(_, event)| is_next(event)) {
+        for &(due_at, event) in events.iter().filter(|(_, event)| should_handle(event)) {
             match event {
                 // It arrived at the host during the pause, so partitions no longer matter.
                 ScheduledEvent::Arrival { channel, in_flight } => {

@@ -1,7 +1,7 @@
 //! TCP: lost messages are sent again, and messages are delivered in the order in which they were sent.
 
 use super::state::SimulationState;
-use super::{InFlight, ScheduledEvent, Simulation};
+use super::{EventLoop, InFlight, ScheduledEvent};
 use crate::engine::event_log::MessageStep;
 use crate::engine::monitoring::DropReason;
 use crate::engine::network::{Delivery, MessageKey, SegmentId, SendAttempt, Settled, Transport};
@@ -73,7 +73,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 }
 
-impl<T: Topology, D: Detector> Simulation<'_, T, D> {
+impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
     /// The retransmission timeout of a message expires.
     pub(super) fn retransmit(&mut self, segment_id: SegmentId) {
         let state = &mut self.state;

@@ -31,10 +31,12 @@ impl Counters {
         &self.words
     }
 
+    #[inline]
     pub(super) fn get(&self, member: usize) -> u32 {
         counter_in(&self.words, self.members, member)
     }
 
+    #[inline]
     pub(super) fn set(&mut self, member: usize, counter: u32) {
         if counter > u32::from(u16::MAX) {
             self.words.resize(2 * self.members, 0);

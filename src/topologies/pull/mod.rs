@@ -164,9 +164,9 @@ impl Pull {
         &self,
         prober: &mut Prober,
         context: &mut impl Context<Self>,
-        change: Option<RoleChange>,
+        change: RoleChange,
     ) {
-        if change == Some(RoleChange::Activated) && !std::mem::replace(&mut prober.has_timers, true) {
+        if change == RoleChange::Activated && !std::mem::replace(&mut prober.has_timers, true) {
             let others = context.cluster().number(context.me());
             for member in context.cluster().all_members() {
                 self.heartbeat_schedule
@@ -230,7 +230,9 @@ impl Topology for Pull {
             first_subject: 0,
             probes: vec![Probes::new(context.now()); context.cluster().members as usize],
         });
-        self.start_probing_members(&mut prober, context, change);
+        if let Some(change) = change {
+            self.start_probing_members(&mut prober, context, change);
+        }
         Some(prober)
     }
 
@@ -256,8 +258,9 @@ impl Topology for Pull {
             }
             Timer::Monitor => {
                 let Some(group) = &mut prober.group else { return };
-                let change = self.monitors.on_timer(group, context);
-                self.start_probing_members(prober, context, change);
+                if let Some(change) = self.monitors.on_timer(group, context) {
+                    self.start_probing_members(prober, context, change);
+                }
             }
         }
     }
@@ -281,8 +284,9 @@ impl Topology for Pull {
             }
             (Message::Monitor(message), Some(prober)) => {
                 let Some(group) = &mut prober.group else { return };
-                let change = self.monitors.on_monitor_message(group, context, from, message);
-                self.start_probing_members(prober, context, change);
+                if let Some(change) = self.monitors.on_monitor_message(group, context, from, message) {
+                    self.start_probing_members(prober, context, change);
+                }
             }
             _ => (),
         }

@@ -136,6 +136,7 @@ impl HeartbeatSchedule {
     }
 
     /// Sets the next timer when a heartbeat is complete, if the schedule depends on that.
+    #[inline]
     pub fn on_completed<T: Topology>(
         &self,
         context: &mut impl Context<T>,

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use crate::engine::cluster::NodeId;
+use crate::engine::key_numbers::KeyNumbers;
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Authority, Context, Opinion, Topology};
 use crate::topologies::TopologyReadContext;
@@ -36,7 +37,11 @@ pub struct Vote {
 #[derive(Clone, Debug, Default)]
 pub(in crate::topologies) struct QuorumState {
     /// For each node, who considers it dead, and when that vote expires. Sorted by voter.
-    votes: BTreeMap<NodeId, Vec<(NodeId, Time)>>,
+    votes: Vec<Vec<(NodeId, Time)>>,
+    /// The index in `votes` of each node that has ever received a vote.
+    indices: KeyNumbers,
+    /// The nodes that have votes now, each with its index.
+    subjects: BTreeMap<NodeId, usize>,
     /// The nodes that this observer has declared dead for the cluster.
     declared_dead: BTreeSet<NodeId>,
     /// Whether a timer for [`Quorum::refresh_votes`] is set.
@@ -101,7 +106,8 @@ impl Quorum {
         let expires = context.now() + self.repeat_interval.times(VOTE_LIFETIME_INTERVALS);
         // The usual case: the vote is repeated, and the node is declared dead already.
         if vote.dead
-            && let Some(votes) = quorum_state.votes.get_mut(&vote.subject)
+            && let Some(index) = quorum_state.indices.get(vote.subject.0.into())
+            && let Some(votes) = quorum_state.votes.get_mut(index)
             && votes.len() >= self.size as usize
             && let Ok(position) = position_of(votes, voter)
         {
@@ -120,9 +126,9 @@ impl Quorum {
     ) -> Vec<Vote> {
         quorum_state.refresh_scheduled = false;
         let (me, now) = (context.me(), context.now());
-        let (mut own, mut expired) = (Vec::with_capacity(quorum_state.votes.len()), Vec::new());
-        for (&subject, votes) in &quorum_state.votes {
-            for &(voter, expires) in votes {
+        let (mut own, mut expired) = (Vec::with_capacity(quorum_state.subjects.len()), Vec::new());
+        for (&subject, &index) in &quorum_state.subjects {
+            for &(voter, expires) in &quorum_state.votes[index] {
                 if expires < now {
                     expired.push((subject, voter));
                 } else if voter == me {
@@ -160,11 +166,11 @@ impl Quorum {
         (voter, expires): (NodeId, Option<Time>),
         Vote { subject, dead }: Vote,
     ) {
-        let votes = match quorum_state.votes.get_mut(&subject) {
-            Some(votes) => votes,
-            None if dead => quorum_state.votes.entry(subject).or_default(),
-            None => return,
-        };
+        if !dead && !quorum_state.subjects.contains_key(&subject) {
+            return;
+        }
+        let index = quorum_state.add_subject(subject);
+        let votes = &mut quorum_state.votes[index];
         match (position_of(votes, voter), expires.filter(|_| dead)) {
             (Ok(position), Some(expires)) => votes[position].1 = expires,
             (Err(position), Some(expires)) => votes.insert(position, (voter, expires)),
@@ -174,7 +180,8 @@ impl Quorum {
         let quorum_reached = votes.len() >= self.size as usize;
         let only_lapsed = expires.is_none() && position_of(votes, context.me()).is_ok();
         if votes.is_empty() {
-            quorum_state.votes.remove(&subject);
+            votes.shrink_to_fit();
+            quorum_state.subjects.remove(&subject);
         }
         if quorum_reached && quorum_state.declared_dead.insert(subject) {
             context.declare_dead(subject);
@@ -191,7 +198,7 @@ impl Quorum {
         context: &mut impl Context<T>,
         timer: T::Timer,
     ) {
-        if !quorum_state.refresh_scheduled && !quorum_state.votes.is_empty() {
+        if !quorum_state.refresh_scheduled && !quorum_state.subjects.is_empty() {
             quorum_state.refresh_scheduled = true;
             context.wake_at(context.now() + self.repeat_interval, timer);
         }
@@ -204,11 +211,21 @@ fn position_of(votes: &[(NodeId, Time)], voter: NodeId) -> Result<usize, usize> 
 }
 
 impl QuorumState {
+    /// Returns the index of the votes about this node.
+    fn add_subject(&mut self, subject: NodeId) -> usize {
+        let (index, is_new) = self.indices.number(subject.0.into());
+        if is_new {
+            self.votes.push(Vec::new());
+        }
+        self.subjects.insert(subject, index);
+        index
+    }
+
     /// The nodes that `voter` considers dead.
     pub(in crate::topologies) fn considered_dead_by(&self, voter: NodeId) -> impl Iterator<Item = NodeId> {
-        self.votes
+        self.subjects
             .iter()
-            .filter(move |(_, votes)| position_of(votes, voter).is_ok())
+            .filter(move |(_, index)| position_of(&self.votes[**index], voter).is_ok())
             .map(|(subject, _)| *subject)
     }
 }

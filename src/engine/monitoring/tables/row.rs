@@ -118,7 +118,10 @@ impl<M> HistoryRow<M> {
                 histories.iter().map(|history| detector.deadline(history)).min()
             }
             HistoryRow::Arrivals(arrivals) => {
-                let earliest = arrivals.last.iter().copied().min().filter(|number| *number != NOT_IN_ROW)?;
+                let earliest = arrivals.last.iter().fold(NOT_IN_ROW, |earliest, last| earliest.min(*last));
+                if earliest == NOT_IN_ROW {
+                    return None;
+                }
                 arrivals.forget_before(earliest);
                 Some(detector.deadline(&arrivals.history_of(detector, earliest)))
             }
@@ -215,5 +218,11 @@ impl ArrivalLog {
 }
 
 fn positions(marks: impl Iterator<Item = bool>) -> Vec<usize> {
-    marks.enumerate().filter(|(_, mark)| *mark).map(|(number, _)| number).collect()
+    let mut positions = Vec::new();
+    for (position, is_marked) in marks.enumerate() {
+        if is_marked {
+            positions.push(position);
+        }
+    }
+    positions
 }

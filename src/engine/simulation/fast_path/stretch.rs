@@ -113,16 +113,19 @@ impl Stretch {
         let (mut start, period) = (self.next, self.exchange.period);
         let intervals_left = (self.until - start.time).nanos() / period.interval.nanos();
         let max = (intervals_left + 1).min(max as u64) as usize;
+        rounds.sent.resize(max + 1, start.time);
         if self.is_regular() {
-            rounds.sent.extend((0..max).map(|_| {
-                start.time += period.interval;
-                start.time
-            }));
+            let mut time = start.time.nanos();
+            for sent in &mut rounds.sent[1..] {
+                // Cannot overflow: it is at most one interval after the run. Without the check, the loop is vectorized.
+                time = time.wrapping_add(period.interval.nanos());
+                *sent = Time::from_nanos(time);
+            }
         } else {
-            rounds.sent.extend((0..max).map(|_| {
+            for sent in &mut rounds.sent[1..] {
                 start = self.following(start);
-                start.time
-            }));
+                *sent = start.time;
+            }
         }
         let is_exact = self.detectors_learn || self.exchange.protocol_timeout.is_some();
         let mut sent = &rounds.sent[..max];
@@ -154,7 +157,8 @@ impl Stretch {
         let mut sent = self.next.time;
         while starts.len() <= max && sent < self.until {
             let (mut arrived, mut first_reply) = (sent, Time::NEVER);
-            for (link, receiver) in links.iter().zip(&mut *receivers) {
+            for (number, link) in links.iter().enumerate() {
+                let receiver = &mut receivers[number];
                 arrived = (!link.outward.loses(sent)).then(|| link.outward.arrival(sent))?;
                 receiver.arrived.push(arrived);
                 if let Some(back) = &link.back {
@@ -217,7 +221,10 @@ impl Stretch {
             // The same test as below, with one limit for all rounds.
             let interval = self.exchange.period.interval;
             let limit = self.max_duration.min(interval).min(after_previous.max(interval) - interval);
-            sent.iter().zip(ends).position(|(sent, end)| *end - *sent >= limit)
+            // The subtraction cannot wrap, because no round ends before it starts.
+            sent.iter()
+                .zip(ends)
+                .position(|(sent, end)| end.nanos().wrapping_sub(sent.nanos()) >= limit.nanos())
         } else {
             let mut next_deadline = first;
             sent.iter().zip(&sent[1..]).zip(ends).position(|((sent, next_sent), end)| {
