@@ -10,10 +10,8 @@ mod workload;
 use crate::comparison::{Column, Figure, Peer, Scenario, Script, Size, Target, Workload};
 
 /// The large size takes a minute or two per program, so it runs only once.
-const SIZES: [Size; 2] = [
-    Size { nodes: 1_000, seconds: 120, rounds: 3 }, //
-    Size { nodes: 10_000, seconds: 120, rounds: 1 },
-];
+const SIZES: [Size; 2] =
+    [Size { nodes: 1_000, seconds: 120, rounds: 3 }, Size { nodes: 10_000, seconds: 120, rounds: 1 }];
 
 const QUICK: [Size; 1] = [Size { nodes: 1_000, seconds: 120, rounds: 1 }];
 

@@ -21,10 +21,7 @@ const SIZES: [Size; 4] = [
     Size { nodes: 1_000_000, seconds: 20, rounds: 3 },
 ];
 
-const QUICK: [Size; 2] = [
-    Size { nodes: 1_000, seconds: 600, rounds: 1 }, //
-    Size { nodes: 10_000, seconds: 600, rounds: 1 },
-];
+const QUICK: [Size; 1] = [Size { nodes: 1_000, seconds: 600, rounds: 1 }];
 
 pub const PUSH: Workload = Workload {
     title: "W1, push",

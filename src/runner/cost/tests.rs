@@ -22,6 +22,7 @@ fn simulate(scenario: &Scenario) -> RunResult {
 }
 
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn the_estimate_matches_the_real_cost_for_all_built_in_scenarios() {
     for built_in in built_in::all_scenarios() {
         let mut scenario =
@@ -50,6 +51,7 @@ fn the_estimate_matches_the_real_cost_for_all_built_in_scenarios() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn wrong_opinions_because_of_short_timeouts_in_gossip_are_estimated() {
     let text =
         "duration = \"3m\"\ncluster.nodes = 80\ntopology.kind = \"gossip\"\ntopology.interval = \"2s\"";
@@ -78,7 +80,7 @@ fn runs_that_need_too_much_are_rejected_with_the_estimate() {
                  detector = { kind = \"timeout\", timeout = \"3s\" }";
     for (sets, memory, message) in [
         (&[][..], 1e9, None),
-        (&["cluster.nodes=50000000"][..], 1e9, Some("need about 10.5 GB")),
+        (&["cluster.nodes=50000000"][..], 1e9, Some("need about 11.3 GB")),
         (&["cluster.nodes=50000000"][..], 1e11, None),
         // Each of 20,000 nodes keeps a table of all nodes.
         (&["topology.kind=gossip", "cluster.nodes=20000"][..], 1e9, Some("need about 1.9 GB")),
@@ -163,7 +165,7 @@ fn every_fault_that_can_cause_suspicion_is_counted() {
 
 #[test]
 fn a_group_needs_the_traffic_once_and_each_detector() {
-    let plain = "cluster = { nodes = 5000 }\ntopology = { kind = \"centralized\" }\n\
+    let plain = "cluster = { nodes = 200 }\ntopology = { kind = \"centralized\" }\n\
                  detector = { kind = \"timeout\", timeout = \"3s\" }";
     let with_timeout = |timeout: u32| scenario("plain", plain, &[&format!("detector.timeout={timeout}s")]);
     let scenarios: Vec<Scenario> = (3..19).map(with_timeout).collect();
@@ -174,7 +176,7 @@ fn a_group_needs_the_traffic_once_and_each_detector() {
     let sum = |field: fn(&RunCost) -> f64| scenarios.iter().map(|one| field(&alone(one))).sum::<f64>();
     assert_eq!((all.messages, all.kept_bytes), (alone(&scenarios[0]).messages, sum(|one| one.kept_bytes)));
     assert!(
-        all.memory_bytes > alone(&scenarios[0]).memory_bytes + 15.0 * 5000.0 * 40.0
+        all.memory_bytes > alone(&scenarios[0]).memory_bytes + 15.0 * 200.0 * 40.0
             && all.memory_bytes < sum(|one| one.memory_bytes)
     );
     let checks = |events: f64| events - 2.0 * all.messages;

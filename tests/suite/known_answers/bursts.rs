@@ -19,6 +19,7 @@ const BURSTS: [(f64, f64, f64, f64, u32, f64, f64); 5] = [
 /// k losses in a row and v = π (I − L) Aᵏ: wrong opinions per second = v1/η, their mean duration = η (k + 1)
 /// − T + η v A (I − A)⁻¹ 1 / (v1).
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn timeout_with_bursts_of_loss() {
     let mut sheet = Sheet::new("bursts");
     for (seed, row) in (5601..).zip(BURSTS) {

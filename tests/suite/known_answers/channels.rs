@@ -33,6 +33,7 @@ const SILENT: [([f64; 3], u32, f64, u32); 8] = [
 /// required, the share of time with a wrong opinion is q₁q₂ + q₁q₃ + q₂q₃ − 2q₁q₂q₃; if one is, q₁q₂q₃. The
 /// timeout is two intervals, so two losses in a row are needed, and qᵢ is the square of the loss.
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn wrong_opinions_with_three_channels() {
     let mut sheet = Sheet::new("channels");
     for (seed, (silent, required_channels, known, nodes)) in (5701..).zip(SILENT) {

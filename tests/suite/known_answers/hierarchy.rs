@@ -98,6 +98,7 @@ const DETECTION: [((f64, f64), f64, f64, &str, f64, (f64, f64)); 4] = [
 /// coordinator's declaration to the global one is compared; the time before it is known from the rows without
 /// loss.
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn detection_time_of_the_global_monitor() {
     const MEMBERS: u32 = 1000;
     let mut sheet = Sheet::new("hierarchy-detection");

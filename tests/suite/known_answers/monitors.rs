@@ -75,6 +75,7 @@ const HEARTBEATS: [(f64, f64, u32, u32, f64); 4] = [
 /// was sent is the same for all. With n + r = T/η, n whole: r P(at least k of m, pⁿ⁺¹) + (1 − r) P(at least k
 /// of m, pⁿ).
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn a_quorum_of_monitors_that_receive_heartbeats() {
     let mut sheet = Sheet::new("monitors-heartbeats");
     for (seed, (timeout, loss, monitors, quorum, known)) in (201..).zip(HEARTBEATS) {

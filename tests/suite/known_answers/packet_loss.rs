@@ -36,6 +36,7 @@ const CONSTANT_LATENCY: [(f64, f64, f64, Silence, f64, (f64, f64), f64, [f64; 3]
 /// and a silence of exactly T counts too, j is one less. The mean rest of a good period G at a random moment
 /// is E G² / 2 E G.
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn timeout_with_constant_latency() {
     let mut sheet = Sheet::new("packet-loss");
     for (seed, row) in (801..).zip(CONSTANT_LATENCY) {
@@ -101,6 +102,7 @@ const TICKS: [(f64, u32, f64, f64, f64, (f64, f64)); 4] = [
 /// With k misses and a tick g after each arrival: wrong opinions per second = (1 − p) pᵏ / η, their mean
 /// duration = η/(1 − p) − g.
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn misses_counted_by_ticks() {
     const LATENCY: f64 = 0.01;
     let mut sheet = Sheet::new("packet-loss-ticks");

@@ -80,6 +80,7 @@ const PACKET_LOSS: [(f64, f64, f64, Distribution, Moments, f64, Moments); 5] = [
 /// 0 if that is negative, because the node was already declared dead. The mean with negative times is T + E D
 /// − η/2 − ηp/(1 − p).
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn packet_loss() {
     let mut sheet = Sheet::new("timeout-packet-loss");
     for (seed, (interval, timeout, loss, latency, (mean, sd), share, signed)) in (201..).zip(PACKET_LOSS) {
@@ -107,6 +108,7 @@ const OVERTAKING: [(f64, f64, Distribution, &str, Moments); 5] = [
 /// silence begins at the latest arrival, and the mean is T − η/2 + ∫ (1 − Π P(D ≤ x + jη)) dx, with the
 /// product over j ≥ 0.
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn heartbeats_that_overtake_one_another() {
     let mut sheet = Sheet::new("timeout-late-heartbeats");
     for (seed, (interval, timeout, latency, late_heartbeats, (mean, sd))) in (1101..).zip(OVERTAKING) {

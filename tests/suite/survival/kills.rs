@@ -78,6 +78,7 @@ impl Task<'_> {
 }
 
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn a_command_that_is_killed_200_times_loses_nothing() {
     let mut kills = BTreeMap::new();
     let mut random = Random(1);
