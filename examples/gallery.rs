@@ -29,7 +29,7 @@ impl Random {
 }
 
 /// How many elements each kind of chart has.
-struct Amount {
+struct ChartSizes {
     curves: usize,
     curve_points: usize,
     categories: usize,
@@ -43,7 +43,7 @@ struct Amount {
 
 /// One chart of every kind. `name` makes the texts in it.
 fn drawings(
-    amount: &Amount,
+    amount: &ChartSizes,
     mut name: impl FnMut() -> String,
     logarithmic: bool,
 ) -> Vec<(&'static str, Drawing)> {
@@ -148,7 +148,7 @@ fn section(kind: &str, drawing: Drawing) -> Section {
 
 /// Charts without data, and charts with values that are not numbers.
 fn empty() -> Report {
-    let none = Amount {
+    let none = ChartSizes {
         curves: 0,
         curve_points: 0,
         categories: 0,
@@ -159,7 +159,7 @@ fn empty() -> Report {
         grid_size: 0,
         points: 0,
     };
-    let one = Amount {
+    let one = ChartSizes {
         curves: 1,
         curve_points: 1,
         categories: 1,
@@ -212,7 +212,7 @@ fn hostile() -> Report {
         counter += 1;
         format!("{} {counter}", HOSTILE[counter % HOSTILE.len()])
     };
-    let amount = Amount {
+    let amount = ChartSizes {
         curves: 9,
         curve_points: 20,
         categories: 9,
@@ -250,7 +250,7 @@ fn hostile() -> Report {
 
 /// Very large charts.
 fn huge() -> Report {
-    let amount = Amount {
+    let amount = ChartSizes {
         curves: 10,
         curve_points: 2500,
         categories: 10,

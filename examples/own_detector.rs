@@ -22,7 +22,7 @@ const SCENARIO: &str = r#"
 "#;
 
 #[derive(Clone)]
-struct Patient {
+struct GrowingTimeout {
     timeout: Span,
 }
 
@@ -32,7 +32,7 @@ struct History {
     timeout: Span,
 }
 
-impl Detector for Patient {
+impl Detector for GrowingTimeout {
     type History = History;
 
     fn start(&self, now: Time) -> History {
@@ -59,10 +59,10 @@ impl Detector for Patient {
 fn main() -> Result<(), Box<dyn Error>> {
     let document = Document::parse("example", SCENARIO)?;
     let scenario = Scenario::read(&document, Path::new("."))?;
-    let patient = Patient { timeout: Span::from_secs(3) };
+    let detector = GrowingTimeout { timeout: Span::from_secs(3) };
     for (name, summary) in [
         ("fixed timeout", Simulation::new(&scenario).run()),
-        ("own detector", Simulation::new(&scenario).with_detector(&patient).run()),
+        ("own detector", Simulation::new(&scenario).with_detector(&detector).run()),
     ] {
         let value = |measure| summary.estimate(measure).map_or(0.0, |estimate| estimate.value);
         println!(
@@ -81,6 +81,6 @@ fn the_detector_of_the_scenario_gives_the_same_summary_either_way() {
     let timeout = scenario.detector.kind.detector();
     let digest = Simulation::new(&scenario).run().digest;
     assert_eq!(digest, Simulation::new(&scenario).with_detector(&timeout).run().digest);
-    let patient = Patient { timeout: Span::from_secs(3) };
-    assert_ne!(digest, Simulation::new(&scenario).with_detector(&patient).run().digest);
+    let detector = GrowingTimeout { timeout: Span::from_secs(3) };
+    assert_ne!(digest, Simulation::new(&scenario).with_detector(&detector).run().digest);
 }

@@ -4,8 +4,8 @@ use std::ops::Range;
 
 use rand::{RngExt, seq};
 
-use crate::chance::{INTERVAL, SECOND, generator};
 use crate::comparison::Size;
+use crate::random::{INTERVAL, SECOND, generator};
 
 pub struct Plan {
     pub horizon: u64,

@@ -3,7 +3,6 @@
 //! Usage: `hbsim-bench [w1|w2|w3|w4|all|growth] [--quick]`. The program starts itself with further commands, each in its
 //! own process: `measure COMMAND…`, `w1-… NODES SECONDS` (also for W2 and W3) and `w4-… PENDING HOLDS`.
 
-mod chance;
 mod comparison;
 mod engines;
 mod gossip;
@@ -13,6 +12,7 @@ mod measure;
 mod plan;
 mod programs;
 mod push;
+mod random;
 mod swim;
 
 /// The event queue of hbsim, for W4. A dependency on hbsim would compile all of it a second time.

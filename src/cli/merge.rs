@@ -14,7 +14,7 @@ use crate::runner::{Experiment, Journal, Plan, Runner, Shard};
 
 pub(super) fn merge(arguments: &MergeArguments) -> Result<(), CliError> {
     let paths = part_files(&arguments.parts)?;
-    let first = paths.iter().find_map(|path| Part::read(path).transpose()).transpose()?;
+    let first = paths.iter().find_map(|path| ShardFile::read(path).transpose()).transpose()?;
     let first = first.ok_or_else(|| no_parts(&arguments.parts))?;
     let mut experiment = first.experiment.clone();
     let files = InputFiles::from_files(experiment.scenarios[0].files.clone());
@@ -24,7 +24,7 @@ pub(super) fn merge(arguments: &MergeArguments) -> Result<(), CliError> {
     let mut execution = Execution::start(experiment, &options, std::slice::from_ref(&arguments.parts), None)?;
     // One file after the other, because a process can open only a limited number.
     for path in &paths {
-        if let Some(mut part) = Part::read(path)? {
+        if let Some(mut part) = ShardFile::read(path)? {
             part.check_belongs_to(&first)?;
             part.warn_about_damage(arguments.output.quiet);
             execution.journal().import(&mut part.journal)?;
@@ -59,22 +59,22 @@ fn no_parts(folder: &Path) -> CliError {
 }
 
 /// A file with the runs of a shard.
-struct Part {
+struct ShardFile {
     name: String,
     experiment: Experiment,
     shard: Shard,
     journal: Journal,
 }
 
-impl Part {
+impl ShardFile {
     /// Opens a part; `None` if it has no runs yet.
-    fn read(path: &Path) -> Result<Option<Part>, CliError> {
+    fn read(path: &Path) -> Result<Option<ShardFile>, CliError> {
         let name = printable(&path.to_string_lossy());
-        let part = |(experiment, shard, journal)| Part { name, experiment, shard, journal };
+        let part = |(experiment, shard, journal)| ShardFile { name, experiment, shard, journal };
         Ok(Journal::read(path)?.map(part))
     }
 
-    fn check_belongs_to(&self, first: &Part) -> Result<(), CliError> {
+    fn check_belongs_to(&self, first: &ShardFile) -> Result<(), CliError> {
         let (name, other) = (&self.name, &first.name);
         let text = match self.experiment.difference(&first.experiment) {
             Some(difference) => {

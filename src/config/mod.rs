@@ -27,4 +27,4 @@ pub use loader::{FileError, FileLoader, InputFile, InputFiles};
 pub use spelling::closest_match;
 pub use table::{TableReader, ValuePosition, defaults, read_document, read_table};
 pub use value_type::{Bounds, UNBOUNDED, ValueType};
-pub use values::{FromValue, MAX_COUNT, Word};
+pub use values::{FromValue, Keyword, MAX_COUNT};

@@ -28,7 +28,7 @@ pub trait FromValue<Context = ()>: Sized {
 }
 
 /// An enum whose variants are the possible words of a key, with the names that serde gives them.
-pub trait Word: for<'de> Deserialize<'de> {}
+pub trait Keyword: for<'de> Deserialize<'de> {}
 
 /// The maximum of every count in a scenario: nodes, replications, misses.
 pub const MAX_COUNT: u32 = 100_000_000;
@@ -202,7 +202,7 @@ impl<C, T: FromValue<C>> FromValue<C> for [T; 2] {
     }
 }
 
-impl<C, T: Word> FromValue<C> for T {
+impl<C, T: Keyword> FromValue<C> for T {
     fn value_type() -> ValueType {
         ValueType::OneOf(words::<T>().to_vec())
     }
@@ -216,7 +216,7 @@ impl<C, T: Word> FromValue<C> for T {
 }
 
 /// All words of an enum.
-fn words<T: Word>() -> &'static [&'static str] {
+fn words<T: Keyword>() -> &'static [&'static str] {
     /// Serde passes the names of the variants to the deserializer, which remembers them.
     struct VariantNames<'a>(&'a mut &'static [&'static str]);
 

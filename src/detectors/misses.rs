@@ -18,7 +18,7 @@ use super::{
     Advice, HeartbeatTiming, SilenceBeforeSuspicion, SilenceStart, SteadyHeartbeats, SuggestedSetting,
     TimeoutKey,
 };
-use crate::config::{TableReader, Word, default, optional};
+use crate::config::{Keyword, TableReader, default, optional};
 use crate::engine::monitoring::grid_at_or_after;
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival};
@@ -66,7 +66,7 @@ enum MissCounting {
     Announced,
 }
 
-impl Word for MissCounting {}
+impl Keyword for MissCounting {}
 
 /// What a response does to the count of misses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -76,7 +76,7 @@ enum OnSuccess {
     Decrement,
 }
 
-impl Word for OnSuccess {}
+impl Keyword for OnSuccess {}
 
 /// What is remembered of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize, Serializer};
 
 use super::{DetectorKind, HeartbeatTiming, Timeout};
 use crate::config::{
-    FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, Word, default, optional,
+    FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
 };
 use crate::engine::monitoring::{AtDeadline, CheckSchedule, HeartbeatTimestamp};
 use crate::engine::time::Span;
@@ -42,9 +42,9 @@ enum LateHeartbeats {
     Count,
 }
 
-impl Word for AtDeadline {}
-impl Word for HeartbeatTimestamp {}
-impl Word for LateHeartbeats {}
+impl Keyword for AtDeadline {}
+impl Keyword for HeartbeatTimestamp {}
+impl Keyword for LateHeartbeats {}
 
 impl DetectorConfig {
     /// For protocols that detect failures themselves.
@@ -97,7 +97,7 @@ crate::table! {
         /// The time between two scans of all nodes.
         every: Option<Span> = optional().above(0).such_as("5s"),
         /// The time of the first scan.
-        phase: ScanPhase = default(ScanPhase::Word(PhaseWord::Random)).needs("every"),
+        phase: ScanPhase = default(ScanPhase::Keyword(PhaseWord::Random)).needs("every"),
         /// Rounds deadlines up to the next multiple of this time.
         bucket: Option<Span> = optional().above(0).such_as("2s"),
     }
@@ -108,7 +108,7 @@ crate::table! {
 #[derive(Clone, Copy, Debug, Serialize)]
 #[serde(untagged)]
 enum ScanPhase {
-    Word(PhaseWord),
+    Keyword(PhaseWord),
     At(Span),
 }
 
@@ -121,7 +121,7 @@ enum PhaseWord {
     Aligned,
 }
 
-impl Word for PhaseWord {}
+impl Keyword for PhaseWord {}
 
 impl<C> FromValue<C> for ScanPhase {
     fn value_type() -> ValueType {
@@ -133,7 +133,7 @@ impl<C> FromValue<C> for ScanPhase {
             ValueKind::Text(text) if text.starts_with(|c: char| c.is_ascii_digit() || c == '.') => {
                 position.read(value, context).map(ScanPhase::At)
             }
-            _ => position.read(value, context).map(ScanPhase::Word),
+            _ => position.read(value, context).map(ScanPhase::Keyword),
         }
     }
 }
@@ -144,7 +144,7 @@ enum CheckWord {
     Timer,
 }
 
-impl Word for CheckWord {}
+impl Keyword for CheckWord {}
 
 impl<C> FromValue<C> for CheckSchedule {
     fn value_type() -> ValueType {
@@ -159,8 +159,8 @@ impl<C> FromValue<C> for CheckSchedule {
             ValueKind::Table(_) => {
                 let PeriodicCheck { every, phase, bucket } = position.read(value, context)?;
                 let phase = match phase {
-                    ScanPhase::Word(PhaseWord::Random) => None,
-                    ScanPhase::Word(PhaseWord::Aligned) => Some(Span::ZERO),
+                    ScanPhase::Keyword(PhaseWord::Random) => None,
+                    ScanPhase::Keyword(PhaseWord::Aligned) => Some(Span::ZERO),
                     ScanPhase::At(phase) => Some(phase),
                 };
                 every
@@ -185,14 +185,14 @@ impl Serialize for CheckSchedule {
         #[derive(Serialize)]
         #[serde(untagged)]
         enum Written {
-            Word(CheckWord),
+            Keyword(CheckWord),
             Every { every: Span, phase: ScanPhase },
             Bucket { bucket: Span },
         }
         let value = match *self {
-            CheckSchedule::Timer => Written::Word(CheckWord::Timer),
+            CheckSchedule::Timer => Written::Keyword(CheckWord::Timer),
             CheckSchedule::Scan { interval: every, phase } => {
-                let phase = phase.map_or(ScanPhase::Word(PhaseWord::Random), ScanPhase::At);
+                let phase = phase.map_or(ScanPhase::Keyword(PhaseWord::Random), ScanPhase::At);
                 Written::Every { every, phase }
             }
             CheckSchedule::Grid(bucket) => Written::Bucket { bucket },

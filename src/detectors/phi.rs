@@ -25,7 +25,7 @@ use super::{
     Advice, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting, TimeoutKey,
     rounded_up,
 };
-use crate::config::{TableReader, Word, default, optional};
+use crate::config::{Keyword, TableReader, default, optional};
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival};
 pub use model::Model;
@@ -67,7 +67,7 @@ enum Outages {
     Skip,
 }
 
-impl Word for Outages {}
+impl Keyword for Outages {}
 
 /// What is remembered of the heartbeats of one node.
 #[derive(Clone, Debug)]

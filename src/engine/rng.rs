@@ -137,18 +137,18 @@ impl Random {
 
 /// A probability that is tested many times. It gives the same results as [`Random::chance`], but faster.
 #[derive(Clone, Copy, Debug)]
-pub struct Chance {
+pub struct Bernoulli {
     /// The probability in units of 2⁻⁵³.
     threshold: u64,
     /// The same in units of 2⁻⁶⁴, with the 37 lowest bits set.
     upper_bound: u64,
 }
 
-impl Chance {
+impl Bernoulli {
     /// Converts a probability.
-    pub fn new(probability: f64) -> Chance {
+    pub fn new(probability: f64) -> Bernoulli {
         let threshold = (probability * (1u64 << 53) as f64).ceil() as u64;
-        Chance { threshold, upper_bound: threshold.saturating_mul(1 << 11) | u64::MAX >> 27 }
+        Bernoulli { threshold, upper_bound: threshold.saturating_mul(1 << 11) | u64::MAX >> 27 }
     }
 
     /// Whether it is above zero.
@@ -229,7 +229,11 @@ mod tests {
             let mut random = RandomStreams::new(1, 0).of(RandomPurpose::Loss).at(0, index);
             let (start, fraction) = (random, random.fraction());
             for probability in [0.0, 0.01, fraction.next_down(), fraction, fraction.next_up(), 1.0] {
-                assert_eq!(Chance::new(probability).occurs(start), fraction < probability, "{probability}");
+                assert_eq!(
+                    Bernoulli::new(probability).occurs(start),
+                    fraction < probability,
+                    "{probability}"
+                );
             }
         }
     }

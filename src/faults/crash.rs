@@ -5,7 +5,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{FaultReadContext, FaultSchedule, StartTimes};
-use crate::config::{Word, default};
+use crate::config::{Keyword, default};
 use crate::engine::cluster::Cluster;
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Fault, FaultContext, FaultEffect, FaultEvent};
@@ -30,7 +30,7 @@ enum AfterCrash {
     Refused,
 }
 
-impl Word for AfterCrash {}
+impl Keyword for AfterCrash {}
 
 impl Crash {
     /// What predictions need to know.

@@ -10,7 +10,7 @@ use super::selector::example_of_groups;
 use super::timing::fault_events;
 use super::{FaultReadContext, FaultTiming, NodeSet, Target};
 use crate::config::{
-    FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, Word, default, optional,
+    FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
 };
 use crate::engine::cluster::{Cluster, NodeId};
 use crate::engine::time::{Span, Time};
@@ -39,7 +39,7 @@ crate::table! {
 #[serde(transparent)]
 struct Groups(Vec<NodeSet>);
 
-impl Word for BlockedDirection {}
+impl Keyword for BlockedDirection {}
 
 impl Partition {
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {

@@ -6,7 +6,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{FaultReadContext, FaultSchedule};
-use crate::config::{TableReader, Word, default, optional};
+use crate::config::{Keyword, TableReader, default, optional};
 use crate::engine::cluster::Cluster;
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{
@@ -49,8 +49,8 @@ enum FirstAfterPause {
     Messages,
 }
 
-impl Word for PausedPart {}
-impl Word for FirstAfterPause {}
+impl Keyword for PausedPart {}
+impl Keyword for FirstAfterPause {}
 
 impl Pause {
     fn check(&mut self, table: &TableReader<'_>, _: &FaultReadContext<'_>) {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{FaultReadContext, Target};
-use crate::config::{TableReader, Word, default, optional, required};
+use crate::config::{Keyword, TableReader, default, optional, required};
 use crate::engine::cluster::{Cluster, NodeId};
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{
@@ -62,7 +62,7 @@ pub enum ReplayKind {
     Loss,
 }
 
-impl Word for ReplayKind {}
+impl Keyword for ReplayKind {}
 
 impl ReplayKind {
     /// Its name in a scenario.

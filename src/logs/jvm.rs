@@ -3,7 +3,7 @@
 //! A pause is a garbage collection that stops the program, or a safepoint. Its line has the time at which it ended. Only
 //! the collections of Java 8 have the time at which they started.
 
-use super::{Pause, PauseLog, Position, Timestamp, after, leading_duration, leading_number, sorted};
+use super::{LoggedPause, PauseLog, Position, Timestamp, after, leading_duration, leading_number, sorted};
 use crate::config::printable;
 use crate::numbers::sort_by_number;
 
@@ -38,12 +38,12 @@ struct Reader {
     last_uptime: Option<f64>,
     /// The earliest and the latest time by the wall clock.
     period: Option<[Timestamp; 2]>,
-    collections: Vec<Pause>,
-    safepoints: Vec<Pause>,
+    collections: Vec<LoggedPause>,
+    safepoints: Vec<LoggedPause>,
     /// The name of the next safepoint. Java 9 to 12 write it in a line of its own.
     safepoint_name: Option<String>,
     /// A collection of Java 8 that has not ended yet, and the number of its open brackets.
-    open_collection: Option<(Pause, usize)>,
+    open_collection: Option<(LoggedPause, usize)>,
     damaged: Vec<usize>,
 }
 
@@ -90,11 +90,11 @@ impl Reader {
     }
 
     /// The pause that ends in the current line. Without a length, the line is damaged.
-    fn ended_pause(&mut self, length: Option<f64>, cause: &str) -> Option<Pause> {
+    fn ended_pause(&mut self, length: Option<f64>, cause: &str) -> Option<LoggedPause> {
         if length.is_none() {
             self.damaged.extend(self.now.line);
         }
-        length.map(|length| Pause { start: self.now.plus(-length), length, cause: printable(cause) })
+        length.map(|length| LoggedPause { start: self.now.plus(-length), length, cause: printable(cause) })
     }
 
     /// Reads `Safepoint "ThreadDump", … Total: 129562 ns` or `… threads were stopped: 0.0004546 seconds`.
@@ -140,7 +140,7 @@ impl Reader {
                 && starts_collection(inside)
             {
                 self.discard_open_collection();
-                let pause = Pause { start: self.now, length: 0.0, cause: printable(name_of(inside)) };
+                let pause = LoggedPause { start: self.now, length: 0.0, cause: printable(name_of(inside)) };
                 self.open_collection = Some((pause, 0));
             }
             let Some((pause, depth)) = &mut self.open_collection else { continue };
@@ -151,7 +151,7 @@ impl Reader {
             }
             if *depth == 0 {
                 let length = message[..at].rsplit(", ").next().and_then(leading_duration);
-                self.collections.extend(length.map(|length| Pause { length, ..pause.clone() }));
+                self.collections.extend(length.map(|length| LoggedPause { length, ..pause.clone() }));
                 self.open_collection = None;
             }
         }
@@ -217,7 +217,7 @@ fn name_of(text: &str) -> &str {
 }
 
 /// Keeps the longer one of pauses that mostly overlap, such as a collection and its safepoint.
-fn without_duplicates(mut pauses: Vec<Pause>) -> Vec<Pause> {
+fn without_duplicates(mut pauses: Vec<LoggedPause>) -> Vec<LoggedPause> {
     sort_by_number(&mut pauses, |pause| pause.start.at);
     pauses.dedup_by(|next, kept| {
         let overlap = kept.start.at + kept.length - next.start.at;

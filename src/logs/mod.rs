@@ -19,7 +19,7 @@ use crate::faults::ReplayKind;
 use crate::numbers::counted;
 pub use excerpt::Excerpt;
 pub use measurements::Measurements;
-pub use pauses::{Pause, PauseLog};
+pub use pauses::{LoggedPause, PauseLog};
 pub use round_trips::{Ping, PingLog};
 pub use timestamp::Timestamp;
 

@@ -6,11 +6,11 @@ use crate::faults::ReplayKind;
 use crate::numbers::{short_duration, sort_by_number};
 
 /// At least one pause.
-pub type PauseLog = Log<Pause>;
+pub type PauseLog = Log<LoggedPause>;
 
 /// One pause.
 #[derive(Clone, Debug)]
-pub struct Pause {
+pub struct LoggedPause {
     /// When it started.
     pub start: Position,
     /// How long it lasted.
@@ -33,9 +33,10 @@ impl PauseLog {
 
     /// The `limit` longest pauses, the longest one first.
     pub(super) fn longest(&self, limit: usize) -> Vec<LogEvent> {
-        let mut pauses: Vec<&Pause> = self.entries.iter().collect();
+        let mut pauses: Vec<&LoggedPause> = self.entries.iter().collect();
         sort_by_number(&mut pauses, |pause| -pause.length);
-        let event = |pause: &Pause| self.event(ReplayKind::Pause, pause.start, pause.length, &pause.cause);
+        let event =
+            |pause: &LoggedPause| self.event(ReplayKind::Pause, pause.start, pause.length, &pause.cause);
         pauses.into_iter().take(limit).map(event).collect()
     }
 

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::{Log, Pause, PauseLog, Ping, PingLog, Position, Timestamp, file_error, median, sorted};
+use super::{Log, LoggedPause, PauseLog, Ping, PingLog, Position, Timestamp, file_error, median, sorted};
 use crate::config::{FileError, printable};
 use crate::numbers::{counted, short_duration, sort_by_number};
 
@@ -168,7 +168,7 @@ pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
                 if value != previous && length > 0.0 && !(is_sum && time == first.unix) {
                     let at = log.duration + step + time - first.unix;
                     let end = Position { at, time: Timestamp::from_unix(time), line: None };
-                    log.entries.push(Pause { start: end.plus(-length), length, cause: cause.clone() });
+                    log.entries.push(LoggedPause { start: end.plus(-length), length, cause: cause.clone() });
                 }
                 previous = value;
             }

@@ -13,8 +13,9 @@ fn pings(text: &str) -> String {
 
 /// The start, the length and the cause of each pause: `8+2 Pause Full`.
 fn pauses(text: &str) -> String {
-    let shown =
-        |pause: &Pause| format!("{}+{} {}", rounded(pause.start.at), rounded(pause.length), pause.cause);
+    let shown = |pause: &LoggedPause| {
+        format!("{}+{} {}", rounded(pause.start.at), rounded(pause.length), pause.cause)
+    };
     PauseLog::read("log", text).expect(text).entries.iter().map(shown).collect::<Vec<_>>().join(", ")
 }
 

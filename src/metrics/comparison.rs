@@ -1,6 +1,6 @@
 //! How much the metrics of two scenarios differ.
 
-use super::{DETECTION, Formula, METRICS, Metric, RunRecord, Statistic};
+use super::{DETECTION, METRICS, Metric, MetricFormula, RunRecord, Statistic};
 use crate::statistics::{self, ComparisonEstimate, Estimate, Interval, IntervalSource, SampleComparison};
 
 /// What each run adds to each metric: all that a comparison needs.
@@ -103,7 +103,7 @@ impl RunContributions {
         let undetected =
             |times: &Vec<f64>| (times.iter().filter(|time| time.is_infinite()).count() as f64, 1.0);
         let of = |metric: &Metric| match metric.formula {
-            Formula::Undetected => DETECTION.samples(records).iter().map(undetected).collect(),
+            MetricFormula::Undetected => DETECTION.samples(records).iter().map(undetected).collect(),
             formula => records.iter().map_while(|run| contribution(formula, run)).collect(),
         };
         RunContributions { runs: records.len(), by_metric: METRICS.iter().map(of).collect() }
@@ -117,27 +117,29 @@ impl RunContributions {
 }
 
 /// What a run adds to the sum, and to its divisor.
-fn contribution(formula: Formula, run: &RunRecord) -> Option<(f64, f64)> {
+fn contribution(formula: MetricFormula, run: &RunRecord) -> Option<(f64, f64)> {
     let swapped = |(events, exposure): (u64, f64)| (exposure, events as f64);
     match formula {
-        Formula::Total(count) | Formula::RareCount(count) => Some((count(run) as f64, 1.0)),
-        Formula::Rate(events) => {
+        MetricFormula::Total(count) | MetricFormula::RareCount(count) => Some((count(run) as f64, 1.0)),
+        MetricFormula::Rate(events) => {
             let (count, exposure) = events(run);
             Some((count as f64, exposure))
         }
-        Formula::Recurrence(events) => Some(swapped(events(run))),
-        Formula::Ratio(parts) | Formula::Share(parts) => Some(parts(run)),
-        Formula::Accuracy(parts) => {
+        MetricFormula::Recurrence(events) => Some(swapped(events(run))),
+        MetricFormula::Ratio(parts) | MetricFormula::Share(parts) => Some(parts(run)),
+        MetricFormula::Accuracy(parts) => {
             let (wrong, all) = parts(run);
             Some((all - wrong, all))
         }
-        Formula::Mean(value) => Some(value(run).map_or((0.0, 0.0), |value| (value, 1.0))),
-        Formula::Sum(value) => Some((value(run), 1.0)),
-        Formula::CrashDuration(stretch, Statistic::Mean) => {
+        MetricFormula::Mean(value) => Some(value(run).map_or((0.0, 0.0), |value| (value, 1.0))),
+        MetricFormula::Sum(value) => Some((value(run), 1.0)),
+        MetricFormula::CrashDuration(stretch, Statistic::Mean) => {
             let times = stretch.seconds(run);
             Some((times.iter().sum(), times.len() as f64))
         }
-        Formula::Maximum(_) | Formula::CrashDuration(_, Statistic::Quantile(_)) | Formula::Undetected => None,
+        MetricFormula::Maximum(_)
+        | MetricFormula::CrashDuration(_, Statistic::Quantile(_))
+        | MetricFormula::Undetected => None,
     }
 }
 
@@ -185,7 +187,7 @@ impl MetricPair<'_> {
         if value.is_none() || reference.is_none() {
             return unknown(NoIntervalReason::MissingValue);
         }
-        if matches!(self.metric.formula, Formula::CrashDuration(..))
+        if matches!(self.metric.formula, MetricFormula::CrashDuration(..))
             && [value, reference].contains(&Some(f64::INFINITY))
         {
             return unknown(NoIntervalReason::UndetectedCrashes);
@@ -219,17 +221,25 @@ impl MetricPair<'_> {
     fn is_total(&self) -> bool {
         matches!(
             self.metric.formula,
-            Formula::Total(_) | Formula::Undetected | Formula::RareCount(_) | Formula::Sum(_)
+            MetricFormula::Total(_)
+                | MetricFormula::Undetected
+                | MetricFormula::RareCount(_)
+                | MetricFormula::Sum(_)
         )
     }
 
     /// Whether neither scenario has events, so that nothing is known about their size.
     fn has_no_events(&self) -> bool {
         match self.metric.formula {
-            Formula::Total(_) | Formula::Undetected | Formula::Sum(_) | Formula::Share(_) => {
+            MetricFormula::Total(_)
+            | MetricFormula::Undetected
+            | MetricFormula::Sum(_)
+            | MetricFormula::Share(_) => {
                 self.estimates.iter().flatten().all(|estimate| estimate.value == 0.0)
             }
-            Formula::Accuracy(_) => self.parts.iter().copied().flatten().all(|(right, all)| right == all),
+            MetricFormula::Accuracy(_) => {
+                self.parts.iter().copied().flatten().all(|(right, all)| right == all)
+            }
             _ => false,
         }
     }
@@ -245,11 +255,11 @@ impl MetricPair<'_> {
 
     fn difference_and_ratio(&self) -> Option<IntervalResult> {
         match self.metric.formula {
-            Formula::RareCount(_) | Formula::Rate(_) => {
+            MetricFormula::RareCount(_) | MetricFormula::Rate(_) => {
                 let (comparison, method) = self.rates(|part| part)?;
                 Some((Some(comparison.difference), comparison.ratio, method))
             }
-            Formula::Recurrence(_) => {
+            MetricFormula::Recurrence(_) => {
                 let (rates, method) = self.rates(|(exposure, count)| (count, exposure))?;
                 let by_runs = self.by_runs().filter(|_| method != IntervalMethod::Counts);
                 Some((
@@ -258,7 +268,7 @@ impl MetricPair<'_> {
                     method,
                 ))
             }
-            Formula::Maximum(_) | Formula::CrashDuration(_, Statistic::Quantile(_)) => {
+            MetricFormula::Maximum(_) | MetricFormula::CrashDuration(_, Statistic::Quantile(_)) => {
                 let [reference, other] = self.estimates;
                 let (reference, other) = (reference?, other?);
                 let gap = |estimate| ComparisonEstimate { estimate, variance_ratio: None };

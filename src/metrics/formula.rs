@@ -8,7 +8,7 @@ use super::{DETECTION, RunRecord};
 
 /// How a metric is computed.
 #[derive(Clone, Copy)]
-pub enum Formula {
+pub enum MetricFormula {
     /// A sum of counts that the scenario or the protocol determines. It needs no interval.
     Total(fn(&RunRecord) -> u64),
     /// A sum of rare events, with an exact Poisson interval.
@@ -165,57 +165,57 @@ impl CrashDurations {
     }
 }
 
-impl Formula {
+impl MetricFormula {
     /// Whether the value is an estimate, which has an interval.
     pub fn is_estimate(self) -> bool {
-        !matches!(self, Formula::Total(_) | Formula::Undetected)
+        !matches!(self, MetricFormula::Total(_) | MetricFormula::Undetected)
     }
 
     /// Whether the interval is unknown if the value is zero.
     pub fn is_unknown_at_zero(self) -> bool {
-        matches!(self, Formula::Sum(_) | Formula::Share(_))
+        matches!(self, MetricFormula::Sum(_) | MetricFormula::Share(_))
     }
 
     /// The value over these runs; `None` if there is none.
     pub fn estimate(self, runs: &[RunRecord], samples: &CrashDurations) -> Option<Estimate> {
         match self {
-            Formula::Total(count) => exact(runs.iter().map(count).sum::<u64>() as f64),
-            Formula::RareCount(count) => {
+            MetricFormula::Total(count) => exact(runs.iter().map(count).sum::<u64>() as f64),
+            MetricFormula::RareCount(count) => {
                 let counts: Vec<u64> = runs.iter().map(count).collect();
                 Some(statistics::count(&counts))
             }
-            Formula::Rate(events) => {
+            MetricFormula::Rate(events) => {
                 let rate = statistics::rate(&runs.iter().map(events).collect::<Vec<_>>())?;
                 Some(Estimate { value: rate.value, interval: Some(rate.interval) })
             }
-            Formula::Recurrence(events) => {
+            MetricFormula::Recurrence(events) => {
                 let rate = statistics::rate(&runs.iter().map(events).collect::<Vec<_>>())?;
                 let interval = Interval { low: 1.0 / rate.interval.high, high: 1.0 / rate.interval.low };
                 Some(Estimate { value: 1.0 / rate.value, interval: Some(interval) })
             }
-            Formula::Ratio(parts) => ratio(&runs.iter().map(parts).collect::<Vec<_>>()),
-            Formula::Share(parts) => share(&runs.iter().map(parts).collect::<Vec<_>>()),
-            Formula::Accuracy(parts) => accuracy(&runs.iter().map(parts).collect::<Vec<_>>()),
-            Formula::Mean(value) => {
+            MetricFormula::Ratio(parts) => ratio(&runs.iter().map(parts).collect::<Vec<_>>()),
+            MetricFormula::Share(parts) => share(&runs.iter().map(parts).collect::<Vec<_>>()),
+            MetricFormula::Accuracy(parts) => accuracy(&runs.iter().map(parts).collect::<Vec<_>>()),
+            MetricFormula::Mean(value) => {
                 statistics::mean(&runs.iter().filter_map(value).collect::<Vec<_>>()).map(not_negative)
             }
-            Formula::Sum(value) => {
+            MetricFormula::Sum(value) => {
                 let mean = statistics::mean(&runs.iter().map(value).collect::<Vec<_>>())?;
                 let sum = not_negative(mean.scaled(runs.len() as f64));
                 Some(without_interval_at_zero(sum))
             }
-            Formula::Maximum(value) => {
+            MetricFormula::Maximum(value) => {
                 let longest = runs.iter().map(value).reduce(f64::max)?;
                 let interval = Some(Interval { low: longest, high: f64::INFINITY });
                 Some(without_interval_at_zero(Estimate { value: longest, interval }))
             }
-            Formula::Undetected => exact(samples.pooled[DETECTION.index()].count_infinite() as f64),
-            Formula::CrashDuration(duration, Statistic::Mean)
+            MetricFormula::Undetected => exact(samples.pooled[DETECTION.index()].count_infinite() as f64),
+            MetricFormula::CrashDuration(duration, Statistic::Mean)
                 if samples.pooled[duration.index()].count_infinite() > 0 =>
             {
                 exact(f64::INFINITY)
             }
-            Formula::CrashDuration(duration, Statistic::Mean) => {
+            MetricFormula::CrashDuration(duration, Statistic::Mean) => {
                 let sums: Vec<(f64, f64)> = runs
                     .iter()
                     .map(|run| duration.seconds(run))
@@ -223,7 +223,7 @@ impl Formula {
                     .collect();
                 ratio(&sums)
             }
-            Formula::CrashDuration(duration, Statistic::Quantile(level)) => {
+            MetricFormula::CrashDuration(duration, Statistic::Quantile(level)) => {
                 samples.pooled[duration.index()].quantile(level)
             }
         }

@@ -3,7 +3,7 @@
 use super::numbers::{format_number, format_seconds};
 use super::summary::Summary;
 use crate::metrics;
-use crate::metrics::{CrashDuration, DetectedBy, Formula, Metric, Statistic};
+use crate::metrics::{CrashDuration, DetectedBy, Metric, MetricFormula, Statistic};
 use crate::scenario::Expectation;
 use crate::statistics::{Estimate, Interval, observations_to_bound};
 
@@ -20,8 +20,9 @@ pub struct ExpectationResult {
 pub fn check_expectation(expectation: &Expectation, summary: &Summary) -> ExpectationResult {
     let estimate = metrics::find_estimate(&summary.estimates, expectation.measure);
     let (Some(estimate), Some(metric)) = (estimate, metrics::find_metric(expectation.measure)) else {
-        let is_rate = metrics::find_metric(expectation.measure)
-            .is_some_and(|metric| matches!(metric.formula, Formula::Rate(_) | Formula::Recurrence(_)));
+        let is_rate = metrics::find_metric(expectation.measure).is_some_and(|metric| {
+            matches!(metric.formula, MetricFormula::Rate(_) | MetricFormula::Recurrence(_))
+        });
         let reason = if is_rate && summary.estimate("query_accuracy").is_some() {
             "a fault that happens once per run has no rate: repeat it with mtbf or every, or set an expectation for \
              false_positives_per_run"
@@ -75,7 +76,9 @@ impl ExpectationCheck<'_> {
             return (false, format!("the value is {value}, but {}", self.why_no_upper_end()));
         }
         let value = match metric.formula {
-            Formula::RareCount(_) | Formula::Rate(_) if estimate.value == 0.0 => "none was seen".to_owned(),
+            MetricFormula::RareCount(_) | MetricFormula::Rate(_) if estimate.value == 0.0 => {
+                "none was seen".to_owned()
+            }
             _ => format!("the value is {value}"),
         };
         let (low, high) = (format(interval.low), format(interval.high));
@@ -94,8 +97,8 @@ impl ExpectationCheck<'_> {
     /// A node that stays marked down has few false positives, but this must not meet a goal about them.
     fn stuck_nodes(&self) -> Option<String> {
         let limits_errors = match self.metric.formula {
-            Formula::Rate(_) => self.expectation.below.is_some(),
-            Formula::Recurrence(_) => self.expectation.above.is_some(),
+            MetricFormula::Rate(_) => self.expectation.below.is_some(),
+            MetricFormula::Recurrence(_) => self.expectation.above.is_some(),
             _ => {
                 matches!(self.metric.name, "false_positives" | "wrong_opinions")
                     && self.expectation.below.is_some()
@@ -109,7 +112,7 @@ impl ExpectationCheck<'_> {
 
     /// Explains a detection time that misses its upper limit because it is infinite.
     fn undetected_crashes(&self) -> Option<String> {
-        let Formula::CrashDuration(duration, _) = self.metric.formula else { return None };
+        let MetricFormula::CrashDuration(duration, _) = self.metric.formula else { return None };
         let is_missed = self.expectation.below.is_some() && self.estimate.value.is_infinite();
         is_missed.then(|| match duration {
             CrashDuration::Detection(DetectedBy::Authority) => self.undetected_text(),
@@ -126,12 +129,12 @@ impl ExpectationCheck<'_> {
     fn why_no_interval(&self) -> String {
         match self.metric.formula {
             _ if self.summary.replications == 1 => "one run gives no interval: use more replications".to_owned(),
-            Formula::Accuracy(_) if self.estimate.value == 1.0 => {
+            MetricFormula::Accuracy(_) if self.estimate.value == 1.0 => {
                 "no wrong opinion was seen, so their duration is unknown: simulate longer, or set an expectation for \
                  wrong_opinions_per_pair_day"
                     .to_owned()
             }
-            Formula::Sum(_) | Formula::Share(_) if self.estimate.value == 0.0 => {
+            MetricFormula::Sum(_) | MetricFormula::Share(_) if self.estimate.value == 0.0 => {
                 "it never happened, so its extent is unknown: simulate longer, or set an expectation for a rate, such \
                 as false_positives_per_node_day"
                     .to_owned()
@@ -143,10 +146,10 @@ impl ExpectationCheck<'_> {
     /// Explains why there is no upper limit, and what to do about it.
     fn why_no_upper_end(&self) -> String {
         match self.metric.formula {
-            Formula::Recurrence(_) => {
+            MetricFormula::Recurrence(_) => {
                 "it never happened, so there is no upper limit: simulate longer".to_owned()
             }
-            Formula::CrashDuration(_, Statistic::Quantile(level)) if level < 1.0 => {
+            MetricFormula::CrashDuration(_, Statistic::Quantile(level)) if level < 1.0 => {
                 let needed = observations_to_bound(level) as f64;
                 let reason = if self.count("detected") < needed {
                     format!("an upper limit needs at least {} detected crashes", format_number(needed))
@@ -160,7 +163,7 @@ impl ExpectationCheck<'_> {
                 };
                 format!("{reason}: use more replications")
             }
-            Formula::CrashDuration(..) => {
+            MetricFormula::CrashDuration(..) => {
                 "the longest observed time is no upper limit: set an expectation for a quantile, such as \
                  detection_s_p99"
                     .to_owned()

@@ -8,7 +8,7 @@ use super::predicted_detection;
 use super::setup::{cluster_text, conditions_text};
 use super::summary::Summary;
 use crate::metrics;
-use crate::metrics::{CrashDuration, Formula, Metric, RunRecord};
+use crate::metrics::{CrashDuration, Metric, MetricFormula, RunRecord};
 use crate::report::serialize_precisely;
 use crate::report::{Block, Report, ReportTable};
 use crate::scenario::Scenario;
@@ -235,8 +235,10 @@ fn wide_interval(metric: &Metric, interval: Option<Interval>, records: &[RunReco
         let total = statistics::expected_total_interval(&events, tail)?;
         let exposure: f64 = events.iter().map(|(_, exposure)| exposure).sum();
         return Some(match metric.formula {
-            Formula::RareCount(_) => total,
-            Formula::Recurrence(_) => Interval { low: exposure / total.high, high: exposure / total.low },
+            MetricFormula::RareCount(_) => total,
+            MetricFormula::Recurrence(_) => {
+                Interval { low: exposure / total.high, high: exposure / total.low }
+            }
             _ => Interval { low: total.low / exposure, high: total.high / exposure },
         });
     }
@@ -249,10 +251,12 @@ fn wide_interval(metric: &Metric, interval: Option<Interval>, records: &[RunReco
 }
 
 /// The number of events in each run and their exposure, if the measure counts rare events.
-fn event_counts(formula: Formula, records: &[RunRecord]) -> Option<Vec<(u64, f64)>> {
+fn event_counts(formula: MetricFormula, records: &[RunRecord]) -> Option<Vec<(u64, f64)>> {
     match formula {
-        Formula::RareCount(count) => Some(records.iter().map(|run| (count(run), 1.0)).collect()),
-        Formula::Rate(events) | Formula::Recurrence(events) => Some(records.iter().map(events).collect()),
+        MetricFormula::RareCount(count) => Some(records.iter().map(|run| (count(run), 1.0)).collect()),
+        MetricFormula::Rate(events) | MetricFormula::Recurrence(events) => {
+            Some(records.iter().map(events).collect())
+        }
         _ => None,
     }
 }

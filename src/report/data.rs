@@ -32,9 +32,9 @@ impl DataTable {
 }
 
 /// Writes a table row by row, so that it need not fit into memory.
-pub struct DataWriter<'a>(Format<'a>);
+pub struct DataWriter<'a>(DataFormat<'a>);
 
-enum Format<'a> {
+enum DataFormat<'a> {
     Csv { kept: Vec<bool>, to: Box<csv::Writer<Box<dyn Write + 'a>>> },
     Json { columns: Vec<String>, has_rows: bool, to: Box<dyn Write + 'a> },
 }
@@ -43,7 +43,7 @@ impl<'a> DataWriter<'a> {
     /// Begins a CSV table. `kept` says for each column whether it is written.
     pub fn csv(columns: &[String], kept: Vec<bool>, to: impl Write + 'a) -> io::Result<DataWriter<'a>> {
         let to: Box<dyn Write> = Box::new(to);
-        let mut writer = DataWriter(Format::Csv { kept, to: Box::new(csv::Writer::from_writer(to)) });
+        let mut writer = DataWriter(DataFormat::Csv { kept, to: Box::new(csv::Writer::from_writer(to)) });
         writer.add(&columns.iter().map(|name| column_name(name)).collect::<Vec<_>>())?;
         Ok(writer)
     }
@@ -51,17 +51,17 @@ impl<'a> DataWriter<'a> {
     /// Begins a JSON array of objects.
     pub fn json(columns: Vec<String>, mut to: impl Write + 'a) -> io::Result<DataWriter<'a>> {
         write!(to, "[")?;
-        Ok(DataWriter(Format::Json { columns, has_rows: false, to: Box::new(to) }))
+        Ok(DataWriter(DataFormat::Json { columns, has_rows: false, to: Box::new(to) }))
     }
 
     /// Writes a row.
     pub fn add(&mut self, cells: &[String]) -> io::Result<()> {
         match &mut self.0 {
-            Format::Csv { kept, to } => {
+            DataFormat::Csv { kept, to } => {
                 let cells = cells.iter().zip(kept.iter()).filter(|(_, is_kept)| **is_kept);
                 Ok(to.write_record(cells.map(|(cell, _)| escape_formula(cell)))?)
             }
-            Format::Json { columns, has_rows, to } => {
+            DataFormat::Json { columns, has_rows, to } => {
                 let row = serde_json::to_string_pretty(&Row { columns, cells })?;
                 let separator = if std::mem::replace(has_rows, true) { "," } else { "" };
                 write!(to, "{separator}\n  {}", row.replace('\n', "\n  "))
@@ -72,8 +72,8 @@ impl<'a> DataWriter<'a> {
     /// Ends the table.
     pub fn finish(self) -> io::Result<()> {
         match self.0 {
-            Format::Csv { mut to, .. } => to.flush(),
-            Format::Json { has_rows, mut to, .. } => {
+            DataFormat::Csv { mut to, .. } => to.flush(),
+            DataFormat::Json { has_rows, mut to, .. } => {
                 writeln!(to, "{}]", if has_rows { "\n" } else { "" })?;
                 to.flush()
             }

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::regions::{NAME_PATTERN, is_name};
 use crate::config::{
-    self, FromValue, Table, TableDeclaration, TableReader, Value, ValuePosition, ValueType, Word, optional,
-    printable, required,
+    self, FromValue, Keyword, Table, TableDeclaration, TableReader, Value, ValuePosition, ValueType,
+    optional, printable, required,
 };
 use crate::engine::network::{LinkOverride, Network, Transport};
 use crate::engine::traits::Properties;
@@ -44,7 +44,7 @@ pub enum DisconnectPolicy {
     Suspect,
 }
 
-impl Word for DisconnectPolicy {}
+impl Keyword for DisconnectPolicy {}
 
 crate::table! {
     /// Other properties for some links, in one direction. Missing keys have the value from `[network]`.

@@ -14,8 +14,8 @@ use serde::{Deserialize, Serialize};
 use super::{Description, Scenario};
 use crate::config::formula::{Formula, FormulaValue, PathLookup};
 use crate::config::{
-    self, Diagnostics, Document, SourceLocation, Table, TableReader, Value, ValueKind, Word, closest_match,
-    optional, parse_path, printable, read_document, required,
+    self, Diagnostics, Document, Keyword, SourceLocation, Table, TableReader, Value, ValueKind,
+    closest_match, optional, parse_path, printable, read_document, required,
 };
 use crate::engine::time::Span;
 use crate::numbers::precise_number;
@@ -62,7 +62,7 @@ pub enum ParameterRole {
     Timeout,
 }
 
-impl Word for ParameterRole {}
+impl Keyword for ParameterRole {}
 
 crate::table! {
     /// A key that is calculated again when a parameter in its formula is set.

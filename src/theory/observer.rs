@@ -2,7 +2,7 @@
 
 use super::heartbeat_gap::HeartbeatGap;
 use super::sum::Sum;
-use super::timeout::Timeout;
+use super::timeout::TimeoutModel;
 use super::{latency_range, may_restart_within};
 use crate::detectors::DetectorKind;
 use crate::engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
@@ -19,7 +19,7 @@ use crate::topologies::Phase;
 #[derive(Clone, Debug)]
 pub(super) struct Observer<'a> {
     scenario: &'a Scenario,
-    pub(super) timeout: Timeout,
+    pub(super) timeout: TimeoutModel,
     /// The minimum, mean and maximum latency.
     pub(super) latency: [f64; 3],
     /// The time between two heartbeats.
@@ -39,7 +39,7 @@ impl Observer<'_> {
         let policy = scenario.verdict.policy.ok_or("the protocol has its own failure detection")?;
         let observer = Observer {
             scenario,
-            timeout: Timeout::of(scenario)?,
+            timeout: TimeoutModel::of(scenario)?,
             latency: latency_range(scenario),
             gap,
             check_interval: match scenario.detector.check {

@@ -9,7 +9,7 @@ use crate::topologies::{IntervalMode, WaitsFor};
 
 /// The timeout of a detector, in seconds.
 #[derive(Clone, Debug)]
-pub(super) struct Timeout {
+pub(super) struct TimeoutModel {
     pub(super) formula: String,
     pub(super) min: f64,
     /// The maximum. All timeouts between the two are equally likely.
@@ -20,26 +20,28 @@ pub(super) struct Timeout {
     pub(super) latency_sign: f64,
 }
 
-impl Timeout {
+impl TimeoutModel {
     /// The timeout in a scenario, or why it is not known.
-    pub(super) fn of(scenario: &Scenario) -> Result<Timeout, String> {
+    pub(super) fn of(scenario: &Scenario) -> Result<TimeoutModel, String> {
         let SilenceBeforeSuspicion { since, min, max } =
             scenario.detector_silence().ok_or("the detector learns its timeout from the heartbeats")?;
-        let timeout = |latency_sign| Timeout {
+        let timeout = |latency_sign| TimeoutModel {
             formula: "timeout".to_owned(),
             min: min.seconds(),
             max: max.seconds(),
             latency_sign,
         };
         match (since, scenario.detector.timestamp, scenario.detector.check) {
-            (SilenceStart::LastAnsweredRequest, ..) => Timeout::of_missed_probes(scenario, timeout(-1.0)),
+            (SilenceStart::LastAnsweredRequest, ..) => {
+                TimeoutModel::of_missed_probes(scenario, timeout(-1.0))
+            }
             (SilenceStart::LastHeartbeat, HeartbeatTimestamp::Sent, _) => Ok(timeout(0.0)),
             (SilenceStart::LastHeartbeat, HeartbeatTimestamp::Arrival, _) => Ok(timeout(1.0)),
             (_, HeartbeatTimestamp::NextScan, CheckSchedule::Scan { interval, .. }) if min == max => {
                 // The first scan after the deadline.
                 let scans = interval.times(min.nanos() / interval.nanos() + 1).seconds();
                 let formula = "timeout in whole scans".to_owned();
-                Ok(Timeout { formula, min: scans, max: scans, latency_sign: 1.0 })
+                Ok(TimeoutModel { formula, min: scans, max: scans, latency_sign: 1.0 })
             }
             (_, HeartbeatTimestamp::NextScan, _) => {
                 Err("the timeout starts with a periodic check and ends with a tick of the watchdog"
@@ -50,7 +52,7 @@ impl Timeout {
 
     /// The time until several consecutive probes have failed. `usual` is this time if probes are sent at a fixed rate and
     /// end with a timeout.
-    fn of_missed_probes(scenario: &Scenario, usual: Timeout) -> Result<Timeout, String> {
+    fn of_missed_probes(scenario: &Scenario, usual: TimeoutModel) -> Result<TimeoutModel, String> {
         let schedule = scenario.topology_model().heartbeat_schedule;
         let refuses = |fault: &FaultConfig| fault.crash_profile().refuses_connections;
         let is_refused = scenario.faults.iter().any(refuses);
@@ -78,6 +80,6 @@ impl Timeout {
             (false, false) => (interval + probe_timeout, "misses × (interval + probe timeout)"),
         };
         let all = misses * each + margin;
-        Ok(Timeout { formula: formula.to_owned(), min: all, max: all, latency_sign: 1.0 })
+        Ok(TimeoutModel { formula: formula.to_owned(), min: all, max: all, latency_sign: 1.0 })
     }
 }

@@ -12,7 +12,7 @@ use super::{
     TopologyReadContext, TrafficPattern, WaitsFor,
 };
 use crate::config::{
-    FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, Word, default, optional,
+    FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
 };
 use crate::engine::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::exchange::{ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning};
@@ -72,8 +72,8 @@ enum HeartbeatDirection {
     Pull,
 }
 
-impl Word for ObserverChoice {}
-impl Word for HeartbeatDirection {}
+impl Keyword for ObserverChoice {}
+impl Keyword for HeartbeatDirection {}
 
 /// The state of a member.
 #[derive(Debug)]

@@ -15,7 +15,7 @@ const ONCE: Bounds = Bounds { low: 0.0253, value: 1.0, high: 5.572 };
 
 /// A cause of false positives.
 #[derive(Clone, Debug)]
-pub struct Cause {
+pub struct FalsePositiveSource {
     /// Its name: `host updates`.
     pub name: String,
     /// Its share of all false positives.
@@ -229,7 +229,7 @@ impl Risks {
     }
 
     /// The causes, largest first. Each is what the rate loses without it and all larger ones.
-    pub(super) fn causes(&self, disturbances: &Disturbances) -> Vec<Cause> {
+    pub(super) fn causes(&self, disturbances: &Disturbances) -> Vec<FalsePositiveSource> {
         let rate = |disturbances: &Disturbances| self.rate_with(disturbances, |bounds| bounds.value);
         let total = rate(disturbances);
         let periods = disturbances.lossy_periods.iter().map(|period| &period.outages);
@@ -243,7 +243,7 @@ impl Risks {
         for (_, source) in sources {
             rest = rest.without(&source.name);
             let after = rate(&rest);
-            causes.push(Cause { name: source.name.clone(), share: (before - after) / total });
+            causes.push(FalsePositiveSource { name: source.name.clone(), share: (before - after) / total });
             before = after;
         }
         let name = match self.watch.heartbeats() {
@@ -251,7 +251,7 @@ impl Risks {
             0 | 1 => "single lost or late heartbeats".to_owned(),
             count => format!("{count} lost or late heartbeats in a row"),
         };
-        causes.push(Cause { name, share: before / total });
+        causes.push(FalsePositiveSource { name, share: before / total });
         causes.retain(|cause| cause.share >= 0.01);
         sort_by_number(&mut causes, |cause| -cause.share);
         causes

@@ -16,7 +16,7 @@ mod settings;
 mod tests;
 mod watch;
 
-pub use false_positives::{Cause, false_positives_per_day};
+pub use false_positives::{FalsePositiveSource, false_positives_per_day};
 pub use goals::{Bounds, DetectionGoal, FalsePositivesGoal, Goals};
 pub use reconstruction::{ALARM_MARGIN_SECONDS, Reconstruction, Reproduction};
 pub use search::{Candidate, Tuner, Tuning};

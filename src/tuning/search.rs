@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use super::detection;
 use super::disturbances::Disturbances;
-use super::false_positives::{Cause, Risks};
+use super::false_positives::{FalsePositiveSource, Risks};
 use super::goals::{Bounds, DetectionGoal, FalsePositivesGoal, Goals};
 use super::settings::{Setting, Settings};
 use super::watch::Watch;
@@ -56,7 +56,7 @@ pub struct Candidate {
     /// The false positives in the unit of the goal.
     pub false_positives: Bounds,
     /// Their causes, largest first.
-    pub causes: Vec<Cause>,
+    pub causes: Vec<FalsePositiveSource>,
     /// How many heartbeats in a row must fail for a false positive.
     pub heartbeats: usize,
     /// How many nodes one paused or isolated observer can declare dead.
@@ -344,8 +344,12 @@ impl Tuner {
         let topology = scenario.topology_model();
         let senders = f64::from(scenario.cluster().members) * scenario.network.channels.len().max(1) as f64;
         let messages_per_s = senders * topology.cost.messages / trial.watch.mean_gap;
-        let overload =
-            || vec![Cause { name: "more heartbeats than the monitor can process".to_owned(), share: 1.0 }];
+        let overload = || {
+            vec![FalsePositiveSource {
+                name: "more heartbeats than the monitor can process".to_owned(),
+                share: 1.0,
+            }]
+        };
         Candidate {
             setting: trial.setting.clone(),
             interval: topology.heartbeat_schedule.interval,
@@ -399,7 +403,7 @@ impl Tuner {
         if self.disturbances.has_other_faults || (self.needs_own_faults() && counted.low > rate.high) {
             if counted.high > rate.high {
                 let name = "faults of the scenario that can only be simulated".to_owned();
-                candidate.causes = vec![Cause { name, share: 1.0 }];
+                candidate.causes = vec![FalsePositiveSource { name, share: 1.0 }];
             }
             let high = if measured("stuck_down") > 0.0 { f64::INFINITY } else { counted.high.max(rate.high) };
             *rate = Bounds { low: counted.low, value: counted.value.max(rate.value), high };

@@ -148,7 +148,7 @@ impl Watch {
         longer: f64,
     ) -> Chance {
         self.mean(|watch| {
-            let silence = Silence::new(watch, network, sources);
+            let silence = TimeToDeadline::new(watch, network, sources);
             let all = silence.span_of(watch.heartbeats()) - longer;
             silence.outage(all).minus(silence.outage(all + watch.gap))
                 + silence.pause(all + silence.rest).minus(silence.pause(all + silence.rest + watch.gap))
@@ -158,7 +158,7 @@ impl Watch {
     /// The rate of all wrong declarations. `loss` is the probability that a message is lost.
     pub(super) fn rate(&self, network: &Disturbances, sources: &[&Source], loss: f64) -> Chance {
         self.mean(|watch| {
-            let silence = Silence::new(watch, network, sources);
+            let silence = TimeToDeadline::new(watch, network, sources);
             silence.all_heartbeats_fail(loss)
                 + silence.pause_ends_in_outage()
                 + Chance::of(silence.retransmissions_fail(loss))
@@ -167,7 +167,7 @@ impl Watch {
 }
 
 /// The time from a heartbeat that arrived to one deadline.
-struct Silence<'a> {
+struct TimeToDeadline<'a> {
     watch: &'a Watch,
     network: &'a Disturbances,
     sources: &'a [&'a Source],
@@ -175,10 +175,10 @@ struct Silence<'a> {
     rest: f64,
 }
 
-impl<'a> Silence<'a> {
-    fn new(watch: &'a Watch, network: &'a Disturbances, sources: &'a [&'a Source]) -> Silence<'a> {
+impl<'a> TimeToDeadline<'a> {
+    fn new(watch: &'a Watch, network: &'a Disturbances, sources: &'a [&'a Source]) -> TimeToDeadline<'a> {
         let last = watch.gap + (watch.heartbeats() - 1) as f64 * watch.retry_gap;
-        Silence { watch, network, sources, rest: watch.deadline() - last }
+        TimeToDeadline { watch, network, sources, rest: watch.deadline() - last }
     }
 
     /// The time from the first to the last of this many heartbeats.

@@ -26,7 +26,7 @@ pub struct Workload {
     /// The expected value of each figure.
     pub expected: fn(Size) -> Vec<Expected>,
     pub hbsim: Scenario,
-    pub peers: &'static [Peer],
+    pub peers: &'static [Baseline],
     pub python: Script,
     pub targets: &'static [Target],
 }
@@ -69,7 +69,7 @@ pub struct Scenario {
 }
 
 /// A peer in Rust, which is part of this program but runs in its own process.
-pub struct Peer {
+pub struct Baseline {
     pub name: &'static str,
     /// The command that starts it.
     pub verb: &'static str,
@@ -109,7 +109,7 @@ type Costs = BTreeMap<(&'static str, u32), Cost>;
 const HBSIM: &str = "hbsim";
 
 /// Runs one peer and prints its figures as a line of JSON.
-pub fn run_peer(peer: &Peer, nodes: u32, seconds: u64) -> Result<(), Failure> {
+pub fn run_peer(peer: &Baseline, nodes: u32, seconds: u64) -> Result<(), Failure> {
     #[derive(Serialize)]
     struct Line {
         program: &'static str,

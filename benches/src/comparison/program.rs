@@ -5,14 +5,14 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use super::{Column, Expected, HBSIM, Peer, Script, Size, Workload};
+use super::{Baseline, Column, Expected, HBSIM, Script, Size, Workload};
 use crate::measure::measured;
 use crate::programs::{build_hbsim, folder, python};
 use crate::{Failure, this_program};
 
 pub enum Program {
     Hbsim(PathBuf),
-    Inside(&'static Peer),
+    Inside(&'static Baseline),
     Python { python: PathBuf, script: &'static Script },
 }
 

@@ -1,5 +1,5 @@
 //! Code that the peers for one engine share between workloads.
 
-pub mod agenda;
 pub mod clock;
+pub mod heap_queue;
 pub mod seconds;

@@ -1,8 +1,8 @@
 //! Times for simcore, which uses seconds as floats.
 
-use crate::chance::SECOND;
+use crate::random::SECOND;
 
-pub use crate::chance::in_seconds;
+pub use crate::random::in_seconds;
 
 /// Rounds to the nearest nanosecond.
 pub fn in_nanoseconds(seconds: f64) -> u64 {

@@ -1,8 +1,8 @@
 //! The expected results of W2.
 
 use super::workload::{CRASHES, CRASHES_FROM_S, CRASHES_UNTIL_S, FANOUT, TIMEOUT};
-use crate::chance::{INTERVAL, Latency, MEDIAN_LATENCY, SIGMA, in_seconds};
 use crate::comparison::{Expected, Size};
+use crate::random::{INTERVAL, Latency, MEDIAN_LATENCY, SIGMA, in_seconds};
 
 /// The mean of the minimum of three standard normal variables, −3 / (2 √π).
 const LEAST_OF_THREE: f64 = -0.846_284;

@@ -7,7 +7,7 @@ mod on_heap;
 mod on_simcore;
 mod workload;
 
-use crate::comparison::{Column, Figure, Peer, Scenario, Script, Size, Target, Workload};
+use crate::comparison::{Baseline, Column, Figure, Scenario, Script, Size, Target, Workload};
 
 /// The large size takes a minute or two per program, so it runs only once.
 const SIZES: [Size; 2] =
@@ -50,25 +50,25 @@ pub const GOSSIP: Workload = Workload {
     expected: check::expected,
     hbsim: Scenario { file: "w2.toml", settings: |_| Vec::new() },
     peers: &[
-        Peer {
+        Baseline {
             name: "std BinaryHeap",
             verb: "w2-heap",
             run: |size| on_heap::run(&workload::plan(size)),
             largest: u32::MAX,
         },
-        Peer {
+        Baseline {
             name: "desque",
             verb: "w2-desque",
             run: |size| on_desque::run(&workload::plan(size)),
             largest: u32::MAX,
         },
-        Peer {
-            name: "desque, merge in vectors",
+        Baseline {
+            name: "desque, vectorised merge",
             verb: "w2-desque-vectors",
-            run: |size| on_desque::run_in_vectors(&workload::plan(size)),
+            run: |size| on_desque::run_vectorised(&workload::plan(size)),
             largest: u32::MAX,
         },
-        Peer {
+        Baseline {
             name: "simcore",
             verb: "w2-simcore",
             run: |size| on_simcore::run(&workload::plan(size)),

@@ -9,9 +9,9 @@ use desque::serial::{OkEvent, Simulation};
 use serde_json::Value;
 
 use super::workload::{Network, Node, Scorer, TIMEOUT};
-use crate::chance::INTERVAL;
 use crate::engines::clock::{Clock, Float, schedule};
 use crate::plan::Plan;
+use crate::random::INTERVAL;
 
 type Merge = fn(&mut Node, &[u32], u64);
 
@@ -90,8 +90,8 @@ pub fn run(plan: &Plan) -> Value {
     simulate(plan, Node::merge)
 }
 
-pub fn run_in_vectors(plan: &Plan) -> Value {
-    simulate(plan, Node::merge_in_vectors)
+pub fn run_vectorised(plan: &Plan) -> Value {
+    simulate(plan, Node::merge_vectorised)
 }
 
 fn simulate(plan: &Plan, merge: Merge) -> Value {

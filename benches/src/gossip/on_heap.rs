@@ -5,9 +5,9 @@ use std::rc::Rc;
 use serde_json::Value;
 
 use super::workload::{Network, Node, Scorer, TIMEOUT};
-use crate::chance::INTERVAL;
-use crate::engines::agenda::Agenda;
+use crate::engines::heap_queue::HeapQueue;
 use crate::plan::Plan;
+use crate::random::INTERVAL;
 
 enum Event {
     Heartbeat(u32),
@@ -17,32 +17,32 @@ enum Event {
 }
 
 pub fn run(plan: &Plan) -> Value {
-    let mut agenda = Agenda::new();
+    let mut queue = HeapQueue::new();
     for (node, &phase) in (0..).zip(&plan.phases) {
-        agenda.put(phase, Event::Heartbeat(node));
-        agenda.put(TIMEOUT, Event::Check(node));
+        queue.push(phase, Event::Heartbeat(node));
+        queue.push(TIMEOUT, Event::Check(node));
     }
     for crash in &plan.crashes {
-        agenda.put(crash.at, Event::Crash(crash.node));
+        queue.push(crash.at, Event::Crash(crash.node));
     }
 
     let mut alive = vec![true; plan.nodes()];
     let mut nodes = Node::all(plan);
     let mut network = Network::new(plan);
     let mut scorer = Scorer::new(plan);
-    while let Some((now, event)) = agenda.take_before(plan.horizon) {
+    while let Some((now, event)) = queue.take_before(plan.horizon) {
         match event {
             Event::Heartbeat(node) if alive[node as usize] => {
                 let table = nodes[node as usize].heartbeat(now);
                 for (to, latency) in network.send(node) {
-                    agenda.put(now + latency, Event::Arrival { to, table: table.clone() });
+                    queue.push(now + latency, Event::Arrival { to, table: table.clone() });
                 }
-                agenda.put(now + INTERVAL, Event::Heartbeat(node));
+                queue.push(now + INTERVAL, Event::Heartbeat(node));
             }
             Event::Arrival { to, table } if alive[to as usize] => nodes[to as usize].merge(&table, now),
             Event::Check(node) if alive[node as usize] => {
                 let next = nodes[node as usize].check(now, &mut scorer);
-                agenda.put(next, Event::Check(node));
+                queue.push(next, Event::Check(node));
             }
             Event::Crash(node) => alive[node as usize] = false,
             Event::Heartbeat(_) | Event::Arrival { .. } | Event::Check(_) => {}

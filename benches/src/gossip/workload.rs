@@ -8,9 +8,9 @@ use std::rc::Rc;
 use rand::rngs::SmallRng;
 use serde_json::{Value, json};
 
-use crate::chance::{Latency, SECOND, generator, in_seconds, pick};
 use crate::comparison::Size;
 use crate::plan::Plan;
+use crate::random::{Latency, SECOND, generator, in_seconds, pick};
 
 pub const TIMEOUT: u64 = 10 * SECOND;
 /// The number of nodes that receive a table in each round.
@@ -65,7 +65,7 @@ impl Node {
     }
 
     /// Merges by maximum, in a form that the compiler can vectorise: it always stores the values.
-    pub fn merge_in_vectors(&mut self, table: &[u32], now: u64) {
+    pub fn merge_vectorised(&mut self, table: &[u32], now: u64) {
         for ((mine, increased_at), &theirs) in self.counters.iter_mut().zip(&mut self.increased_at).zip(table)
         {
             *increased_at = if *mine < theirs { now } else { *increased_at };

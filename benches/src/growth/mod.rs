@@ -14,7 +14,7 @@ use crate::programs::build_hbsim;
 use crate::{Effort, Failure};
 use scenarios::{SCENARIOS, Scenario};
 
-const TIMES: [u32; 3] = [1, 2, 4];
+const SIZE_FACTORS: [u32; 3] = [1, 2, 4];
 
 /// The cost and the size of a run.
 struct Run {
@@ -34,7 +34,7 @@ pub fn compare(effort: Effort) -> Result<(), Failure> {
     println!("|---|---|---|---|---|---|---|---|");
     let mut failures = Vec::new();
     for scenario in &SCENARIOS {
-        if let Some(why) = refusal(&hbsim, scenario, &folder)? {
+        if let Some(why) = rejection_reason(&hbsim, scenario, &folder)? {
             println!("| {} | – | – | – | – | – | – | {why} |", scenario.topology);
         } else if let Err(failure) = print_rows(&hbsim, scenario, effort, &folder) {
             println!("| {} | – | – | – | – | – | – | FAILED |", scenario.topology);
@@ -45,8 +45,8 @@ pub fn compare(effort: Effort) -> Result<(), Failure> {
 }
 
 /// Why hbsim rejects a scenario, for example because it does not know the topology.
-fn refusal(hbsim: &Path, scenario: &Scenario, folder: &Folder) -> Result<Option<String>, Failure> {
-    let file = folder.put(scenario, scenario.nodes)?;
+fn rejection_reason(hbsim: &Path, scenario: &Scenario, folder: &Folder) -> Result<Option<String>, Failure> {
+    let file = folder.write_scenario(scenario, scenario.nodes)?;
     let output = Command::new(hbsim).arg("check").arg(file).output()?;
     if output.status.success() {
         return Ok(None);
@@ -58,14 +58,14 @@ fn refusal(hbsim: &Path, scenario: &Scenario, folder: &Folder) -> Result<Option<
 }
 
 fn print_rows(hbsim: &Path, scenario: &Scenario, effort: Effort, folder: &Folder) -> Result<(), Failure> {
-    let mut runs: Vec<Vec<Run>> = TIMES.iter().map(|_| Vec::new()).collect();
+    let mut runs: Vec<Vec<Run>> = SIZE_FACTORS.iter().map(|_| Vec::new()).collect();
     for _ in 0..effort.rounds() {
-        for (times, runs) in TIMES.iter().zip(&mut runs) {
+        for (times, runs) in SIZE_FACTORS.iter().zip(&mut runs) {
             runs.push(run(hbsim, scenario, scenario.nodes * times, folder)?);
         }
     }
     let mut at_first = None;
-    for (times, runs) in TIMES.iter().zip(&runs) {
+    for (times, runs) in SIZE_FACTORS.iter().zip(&runs) {
         let Some(Run { messages, events, .. }) = runs.first() else { continue };
         let user_s = median(runs.iter().map(|run| run.user_s).collect());
         let ns_per_message = user_s * 1e9 / messages;
@@ -87,7 +87,7 @@ fn run(hbsim: &Path, scenario: &Scenario, nodes: u32, folder: &Folder) -> Result
         messages_sent: f64,
     }
 
-    let file = folder.put(scenario, nodes)?;
+    let file = folder.write_scenario(scenario, nodes)?;
     let results = folder.results();
     let mut command = Command::new(hbsim);
     command.arg("run").arg(file).arg("--out").arg(&results);
@@ -119,7 +119,7 @@ impl Folder {
     }
 
     /// Writes a scenario with this number of nodes.
-    fn put(&self, scenario: &Scenario, nodes: u32) -> Result<PathBuf, Failure> {
+    fn write_scenario(&self, scenario: &Scenario, nodes: u32) -> Result<PathBuf, Failure> {
         let file = self.path.join(format!("{}.toml", scenario.topology));
         fs::write(&file, scenario.text(nodes))?;
         Ok(file)

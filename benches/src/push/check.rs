@@ -1,8 +1,8 @@
 //! The expected results of W1.
 
 use super::workload::{TIMEOUT, crashes};
-use crate::chance::{INTERVAL, Latency, in_seconds};
 use crate::comparison::{Expected, Size};
+use crate::random::{INTERVAL, Latency, in_seconds};
 
 pub fn expected(size: Size) -> Vec<Expected> {
     let seconds = size.seconds as f64;

@@ -9,7 +9,7 @@ mod workload;
 
 use serde_json::Value;
 
-use crate::comparison::{Column, Figure, Peer, Scenario, Script, Size, Target, Workload};
+use crate::comparison::{Baseline, Column, Figure, Scenario, Script, Size, Target, Workload};
 use crate::plan::Plan;
 use workload::Outcome;
 
@@ -60,26 +60,31 @@ pub const PUSH: Workload = Workload {
         settings: |size| vec![format!("faults.0.at={{ between = [\"0s\", \"{}s\"] }}", size.seconds)],
     },
     peers: &[
-        Peer {
+        Baseline {
             name: "std BinaryHeap",
             verb: "w1-heap",
             run: |size| run(on_heap::run, size),
             largest: u32::MAX,
         },
-        Peer { name: "desque", verb: "w1-desque", run: |size| run(on_desque::run, size), largest: u32::MAX },
-        Peer {
+        Baseline {
+            name: "desque",
+            verb: "w1-desque",
+            run: |size| run(on_desque::run, size),
+            largest: u32::MAX,
+        },
+        Baseline {
             name: "desque, integer clock",
             verb: "w1-desque-integers",
             run: |size| run(on_desque::run_on_integers, size),
             largest: u32::MAX,
         },
-        Peer {
+        Baseline {
             name: "simcore",
             verb: "w1-simcore",
             run: |size| run(on_simcore::run, size),
             largest: u32::MAX,
         },
-        Peer {
+        Baseline {
             name: "nexosim",
             verb: "w1-nexosim",
             run: |size| run(on_nexosim::run, size),

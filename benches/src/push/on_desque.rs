@@ -7,9 +7,9 @@ use desque::SimState;
 use desque::serial::{OkEvent, Simulation};
 
 use super::workload::{CheckResult, Monitor, Outcome, TIMEOUT};
-use crate::chance::{INTERVAL, Latency};
 use crate::engines::clock::{Clock, Float, schedule};
 use crate::plan::Plan;
+use crate::random::{INTERVAL, Latency};
 
 struct Cluster {
     horizon: u64,

@@ -11,8 +11,8 @@ use nexosim::time::MonotonicTime;
 use serde::{Deserialize, Serialize};
 
 use super::workload::{CheckResult, Monitor, Outcome};
-use crate::chance::{INTERVAL, Latency};
 use crate::plan::Plan;
+use crate::random::{INTERVAL, Latency};
 
 #[derive(Default, Serialize, Deserialize)]
 struct Node {

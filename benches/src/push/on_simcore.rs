@@ -8,9 +8,9 @@ use serde::Serialize;
 use simcore::{Event, EventHandler, Id, Simulation, SimulationContext, cast};
 
 use super::workload::{CheckResult, Monitor, Outcome, TIMEOUT};
-use crate::chance::{INTERVAL, Latency};
 use crate::engines::seconds::{in_nanoseconds, in_seconds};
 use crate::plan::Plan;
+use crate::random::{INTERVAL, Latency};
 
 #[derive(Clone, Serialize)]
 struct Heartbeat {}

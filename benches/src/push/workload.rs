@@ -5,9 +5,9 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::chance::{SECOND, in_seconds};
 use crate::comparison::Size;
 use crate::plan::Plan;
+use crate::random::{SECOND, in_seconds};
 
 pub const TIMEOUT: u64 = 3 * SECOND;
 /// One of this many nodes crashes.

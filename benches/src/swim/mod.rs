@@ -6,7 +6,7 @@ mod on_heap;
 mod on_simcore;
 mod workload;
 
-use crate::comparison::{Column, Figure, Peer, Scenario, Script, Size, Target, Workload};
+use crate::comparison::{Baseline, Column, Figure, Scenario, Script, Size, Target, Workload};
 
 const SIZES: [Size; 1] = [Size { nodes: 10_000, seconds: 120, rounds: 3 }];
 
@@ -32,19 +32,19 @@ pub const SWIM: Workload = Workload {
     expected: check::expected,
     hbsim: Scenario { file: "w3.toml", settings: |_| Vec::new() },
     peers: &[
-        Peer {
+        Baseline {
             name: "std BinaryHeap",
             verb: "w3-heap",
             run: |size| on_heap::run(&workload::plan(size)),
             largest: u32::MAX,
         },
-        Peer {
+        Baseline {
             name: "desque",
             verb: "w3-desque",
             run: |size| on_desque::run(&workload::plan(size)),
             largest: u32::MAX,
         },
-        Peer {
+        Baseline {
             name: "simcore",
             verb: "w3-simcore",
             run: |size| on_simcore::run(&workload::plan(size)),

@@ -5,9 +5,9 @@ use desque::serial::{OkEvent, Simulation};
 use serde_json::Value;
 
 use super::workload::{Message, Network, Node, PROBE_TIMEOUT};
-use crate::chance::INTERVAL;
 use crate::engines::clock::{Clock, Float, schedule};
 use crate::plan::Plan;
+use crate::random::INTERVAL;
 
 struct Cluster {
     horizon: u64,

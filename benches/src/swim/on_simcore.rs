@@ -9,9 +9,9 @@ use serde_json::Value;
 use simcore::{Event, EventHandler, Id, Simulation, SimulationContext, cast};
 
 use super::workload::{Message, Network, Node, PROBE_TIMEOUT};
-use crate::chance::INTERVAL;
 use crate::engines::seconds::in_seconds;
 use crate::plan::Plan;
+use crate::random::INTERVAL;
 
 #[derive(Clone, Serialize)]
 struct Round {}

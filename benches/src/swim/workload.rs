@@ -7,9 +7,9 @@ use rand::rngs::SmallRng;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::chance::{Latency, SECOND, generator, pick};
 use crate::comparison::Size;
 use crate::plan::Plan;
+use crate::random::{Latency, SECOND, generator, pick};
 
 /// How long a node waits for an ack before it asks helpers.
 pub const PROBE_TIMEOUT: u64 = SECOND / 2;

@@ -4,7 +4,7 @@ use core::f64::consts::LN_10;
 
 use serde::{Deserialize, Serialize};
 
-use crate::config::Word;
+use crate::config::Keyword;
 use crate::statistics::special::{log_normal_tail, normal_quantile_of_depth};
 
 /// How the intervals between heartbeats are assumed to be distributed.
@@ -23,7 +23,7 @@ pub enum Model {
     Exponential,
 }
 
-impl Word for Model {}
+impl Keyword for Model {}
 
 impl Model {
     /// Whether it uses the standard deviation of the intervals.

@@ -7,7 +7,7 @@ use super::degradation::{Degradations, LinkQuality};
 use super::link_overrides::LinkOverrides;
 use super::{Delivery, Link, LinkModel, MessageKey, Network, Sampler, StableLink, Transport, derived_id};
 use crate::engine::cluster::NodeId;
-use crate::engine::rng::{Chance, RandomPurpose, RandomSource, RandomStreams};
+use crate::engine::rng::{Bernoulli, RandomPurpose, RandomSource, RandomStreams};
 use crate::engine::time::Time;
 use crate::engine::traits::Degradation;
 
@@ -17,7 +17,7 @@ pub struct NetworkState<'a> {
     /// The latency sampler of the default link.
     sampler: &'a dyn Sampler,
     /// The packet loss of the default link.
-    default_loss: Chance,
+    default_loss: Bernoulli,
     latency: RandomSource,
     loss: RandomSource,
     /// Whether all links use the default model, and messages can only be delayed or lost independently.
@@ -57,7 +57,7 @@ impl<'a> NetworkState<'a> {
         };
         let (latency, loss) = (streams.of(RandomPurpose::Latency), streams.of(RandomPurpose::Loss));
         let sampler = network.default_link.latency.sampler();
-        let default_loss = Chance::new(network.default_link.loss);
+        let default_loss = Bernoulli::new(network.default_link.loss);
         let mut network_state =
             NetworkState { network, sampler, default_loss, latency, loss, is_plain: true, extras };
         network_state.update_is_plain();
@@ -133,7 +133,7 @@ impl<'a> NetworkState<'a> {
             sampler: link_model.latency.sampler(),
             latency_random: self.latency.by_time(link.stream_id(), index_bits),
             quality: (quality != LinkQuality::UNCHANGED).then_some(quality),
-            loss: Chance::new(quality.loss(link_model.loss)),
+            loss: Bernoulli::new(quality.loss(link_model.loss)),
             keeps_order: link_model.transport != Transport::Udp,
             loss_random: self.loss.by_time(link.stream_id(), index_bits),
         })

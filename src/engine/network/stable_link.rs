@@ -2,7 +2,7 @@
 
 use super::Sampler;
 use super::degradation::LinkQuality;
-use crate::engine::rng::{Chance, RandomByTime};
+use crate::engine::rng::{Bernoulli, RandomByTime};
 use crate::engine::time::Time;
 
 /// What will happen to the messages of one kind on one link, until a fault changes the link. The results are those of
@@ -13,7 +13,7 @@ pub struct StableLink<'a> {
     pub(super) latency_random: RandomByTime,
     /// Set while a fault degrades the link.
     pub(super) quality: Option<LinkQuality>,
-    pub(super) loss: Chance,
+    pub(super) loss: Bernoulli,
     pub(super) loss_random: RandomByTime,
     /// Whether a message must wait for earlier ones, as with TCP.
     pub keeps_order: bool,

@@ -19,8 +19,8 @@ use serde::{Deserialize, Serialize};
 
 use super::DelayDistribution;
 use crate::config::{
-    FileLoader, FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, Word, default, optional,
-    required,
+    FileLoader, FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default,
+    optional, required,
 };
 use crate::engine::rng::Random;
 use crate::engine::time::Span;
@@ -88,8 +88,8 @@ enum Unit {
     S,
 }
 
-impl Word for Format {}
-impl Word for Unit {}
+impl Keyword for Format {}
+impl Keyword for Unit {}
 
 impl Empirical {
     /// Loads the values, unless a key is missing or has no meaning in this format.

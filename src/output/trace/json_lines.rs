@@ -13,7 +13,7 @@ use crate::engine::traits::{DegradedLinks, FaultEffect};
 
 /// An event with the names of everything that takes part in it.
 #[derive(Serialize)]
-struct EventLine<'a> {
+struct JsonLine<'a> {
     t_s: Time,
     /// By role, such as `observer`, `subject` or `channel`.
     #[serde(flatten)]
@@ -33,7 +33,7 @@ impl Trace<'_> {
             [(&self.event_log.active_before, true), (&self.event_log.events, false)]
         {
             for TimedEvent { at, event } in logged_events {
-                let line = EventLine { t_s: *at, names: self.names_in(event), event, before };
+                let line = JsonLine { t_s: *at, names: self.names_in(event), event, before };
                 lines.push('\n');
                 lines.push_str(&serde_json::to_string(&line)?);
             }

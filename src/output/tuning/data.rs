@@ -18,16 +18,16 @@ struct Answer<'a> {
     scenario: &'a str,
     nodes: u32,
     conditions: String,
-    recommendation: Option<Setting<'a>>,
-    best: Option<Setting<'a>>,
-    slower: Option<Setting<'a>>,
-    without_cause: Option<Setting<'a>>,
-    current: Option<Setting<'a>>,
+    recommendation: Option<JsonSetting<'a>>,
+    best: Option<JsonSetting<'a>>,
+    slower: Option<JsonSetting<'a>>,
+    without_cause: Option<JsonSetting<'a>>,
+    current: Option<JsonSetting<'a>>,
     notes: &'a [String],
 }
 
 #[derive(Serialize)]
-struct Setting<'a> {
+struct JsonSetting<'a> {
     interval: String,
     timeout: String,
     settings: Vec<String>,
@@ -35,7 +35,7 @@ struct Setting<'a> {
     detection: Goal,
     false_positives: Goal,
     misses: Vec<&'static str>,
-    causes: Vec<Cause<'a>>,
+    causes: Vec<JsonCause<'a>>,
     messages_per_s: Number,
     bytes_per_s: Number,
     warnings: Vec<String>,
@@ -52,7 +52,7 @@ struct Goal {
 }
 
 #[derive(Serialize)]
-struct Cause<'a> {
+struct JsonCause<'a> {
     name: &'a str,
     share: Number,
 }
@@ -75,13 +75,13 @@ impl Goal {
     }
 }
 
-impl<'a> Setting<'a> {
-    fn of(tuning: &Tuning, candidate: &'a Candidate) -> Setting<'a> {
+impl<'a> JsonSetting<'a> {
+    fn of(tuning: &Tuning, candidate: &'a Candidate) -> JsonSetting<'a> {
         let goals = &tuning.goals;
         let (is_fast, is_safe) = (candidate.meets_detection(goals), candidate.meets_false_positives(goals));
         let rate_unit = format!("per {}", goals_of(tuning).1.unit());
         let missed = [(!is_fast).then_some("detection"), (!is_safe).then_some("false_positives")];
-        Setting {
+        JsonSetting {
             interval: in_one_unit(candidate.interval),
             timeout: in_one_unit(candidate.timeout),
             settings: lines_to_paste(candidate),
@@ -92,7 +92,7 @@ impl<'a> Setting<'a> {
             causes: candidate
                 .causes
                 .iter()
-                .map(|cause| Cause { name: &cause.name, share: Number(Some(cause.share)) })
+                .map(|cause| JsonCause { name: &cause.name, share: Number(Some(cause.share)) })
                 .collect(),
             messages_per_s: Number(Some(candidate.messages_per_s)),
             bytes_per_s: Number(Some(candidate.bytes_per_s)),
@@ -104,7 +104,7 @@ impl<'a> Setting<'a> {
 /// Writes the result as a JSON object.
 pub fn write_tuning_json(tuning: &Tuning, mut to: impl Write) -> io::Result<()> {
     let (scenario, is_met) = (&tuning.scenario, tuning.chosen.meets(&tuning.goals));
-    let setting = |candidate| Setting::of(tuning, candidate);
+    let setting = |candidate| JsonSetting::of(tuning, candidate);
     let result = Answer {
         answer: answer(tuning),
         scenario: &scenario.name,

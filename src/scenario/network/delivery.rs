@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::NetworkReadContext;
 use crate::config::{
-    FileLoader, FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, Word, optional,
+    FileLoader, FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, optional,
 };
 use crate::engine::network::{BurstLoss, LinkModel, Transport};
 use crate::engine::time::Span;
@@ -43,7 +43,7 @@ enum TransportKind {
     Tcp,
 }
 
-impl Word for TransportKind {}
+impl Keyword for TransportKind {}
 
 impl DeliveryConfig {
     /// A quiet local network: 1 ms latency and no loss.

@@ -20,7 +20,7 @@ use super::{
     Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel,
     TopologyReadContext, TrafficPattern, WaitsFor,
 };
-use crate::config::{TableReader, Word, default, optional};
+use crate::config::{Keyword, TableReader, default, optional};
 use crate::engine::cluster::{Cluster, NodeId};
 use crate::engine::rng::RandomPurpose;
 use crate::engine::time::Time;
@@ -69,8 +69,8 @@ enum ExcludedPartners {
     Dead,
 }
 
-impl Word for ExchangeMode {}
-impl Word for ExcludedPartners {}
+impl Keyword for ExchangeMode {}
+impl Keyword for ExcludedPartners {}
 
 /// The state of a member.
 #[derive(Debug)]

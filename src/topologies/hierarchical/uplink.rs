@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::config::{Word, default, optional, required};
+use crate::config::{Keyword, default, optional, required};
 use crate::engine::time::Span;
 use crate::topologies::TopologyReadContext;
 
@@ -29,7 +29,7 @@ pub(super) enum Reporting {
     Periodic,
 }
 
-impl Word for Reporting {}
+impl Keyword for Reporting {}
 
 crate::kinds! {
     /// How long a coordinator can be silent.

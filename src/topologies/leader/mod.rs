@@ -25,7 +25,7 @@ use super::{
     Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel,
     TopologyReadContext, TrafficPattern,
 };
-use crate::config::{TableReader, Word, default};
+use crate::config::{Keyword, TableReader, default};
 use crate::engine::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::exchange::{ClusterView, Exchange, RoundTimes};
 use crate::engine::time::{Span, Time};
@@ -62,7 +62,7 @@ enum HeartbeatSenders {
     All,
 }
 
-impl Word for HeartbeatSenders {}
+impl Keyword for HeartbeatSenders {}
 
 /// At least three intervals, and twice as much for the maximum, are usual. If the minimum is close to the interval,
 /// there are unnecessary elections. If the range is narrow, several candidates start at once and split the votes.

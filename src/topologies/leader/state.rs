@@ -15,7 +15,7 @@ pub struct MemberState {
     /// Whether it is waiting for pre-votes.
     pub(super) in_pre_vote: bool,
     /// Who voted for it in the current election or pre-vote, including itself.
-    pub(super) votes_received: NodeSet,
+    pub(super) votes_received: SortedNodes,
     /// The leader that it follows.
     pub(super) leader: Option<NodeId>,
     /// When the last message of the leader arrived.
@@ -31,14 +31,14 @@ pub struct MemberState {
     /// After a restart, it does not vote or start an election before this time.
     pub(super) abstains_until: Time,
     /// The nodes that it considers dead.
-    pub(super) dead: NodeSet,
+    pub(super) dead: SortedNodes,
     /// Those of them that its own detector declared dead while it was the leader. The others were reported, or were
     /// its leader.
-    pub(super) detected_dead: NodeSet,
+    pub(super) detected_dead: SortedNodes,
     /// Whether the deaths that it declared as leader are still in force. They are until it follows another leader.
     pub(super) declarations_stand: bool,
     /// A buffer for the list of dead nodes from the leader.
-    pub(super) received_dead: NodeSet,
+    pub(super) received_dead: SortedNodes,
     /// As leader: the next heartbeat. Other heartbeat timers are outdated.
     pub(super) next_heartbeat: Option<DueTime>,
     /// As leader with `check_quorum`: when the last reply of each member arrived.
@@ -56,7 +56,7 @@ impl MemberState {
             term: 0,
             has_voted: false,
             in_pre_vote: false,
-            votes_received: NodeSet::default(),
+            votes_received: SortedNodes::default(),
             leader: None,
             leader_received_at: Time::ZERO,
             leader_sent_at: Time::ZERO,
@@ -64,10 +64,10 @@ impl MemberState {
             election_deadline: Time::ZERO,
             next_election_check: Time::NEVER,
             abstains_until,
-            dead: NodeSet::default(),
-            detected_dead: NodeSet::default(),
+            dead: SortedNodes::default(),
+            detected_dead: SortedNodes::default(),
             declarations_stand: false,
-            received_dead: NodeSet::default(),
+            received_dead: SortedNodes::default(),
             next_heartbeat: None,
             last_replies: Vec::new(),
             sorted_replies: Vec::new(),
@@ -86,9 +86,9 @@ impl MemberState {
 
 /// A set of nodes, sorted by id.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct NodeSet(Vec<NodeId>);
+pub(super) struct SortedNodes(Vec<NodeId>);
 
-impl NodeSet {
+impl SortedNodes {
     /// Adds a node. Returns false if the set contained it already.
     pub(super) fn add(&mut self, node: NodeId) -> bool {
         let position = self.0.binary_search(&node);

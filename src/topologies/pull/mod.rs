@@ -15,7 +15,7 @@ use super::{
     Cost, DueTime, EventTraffic, HeartbeatSchedule, Initiator, Predictable, TopologyModel,
     TopologyReadContext, TrafficPattern, WaitsFor,
 };
-use crate::config::{TableReader, Word, default, optional};
+use crate::config::{Keyword, TableReader, default, optional};
 use crate::engine::cluster::{Cluster, NodeId};
 use crate::engine::exchange::{ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning};
 use crate::engine::time::{Span, Time};
@@ -47,7 +47,7 @@ pub enum ProbeDepth {
     Application,
 }
 
-impl Word for ProbeDepth {}
+impl Keyword for ProbeDepth {}
 
 /// `None` for nodes that do not probe others.
 pub type State = Option<Box<Prober>>;

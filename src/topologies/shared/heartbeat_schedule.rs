@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::config::{TableReader, Word, default, optional};
+use crate::config::{Keyword, TableReader, default, optional};
 use crate::engine::cluster::NodeId;
 use crate::engine::exchange::{Exchange, IntervalStart, JitteredInterval};
 use crate::engine::rng::RandomPurpose;
@@ -50,9 +50,9 @@ pub enum IntervalMode {
     FixedDelay,
 }
 
-impl Word for Phase {}
-impl Word for IntervalMode {}
-impl Word for MissedTimers {}
+impl Keyword for Phase {}
+impl Keyword for IntervalMode {}
+impl Keyword for MissedTimers {}
 
 /// When a periodic timer was due according to the schedule, without jitter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::failover::{Failover, FailoverAction, FailoverState};
 use super::heartbeat_schedule::HeartbeatSchedule;
 use super::quorum::{Quorum, QuorumState, Vote};
-use crate::config::{TableReader, Word, default, keys_of, optional};
+use crate::config::{Keyword, TableReader, default, keys_of, optional};
 use crate::engine::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Capacity, Context, ObserverGroup, Opinion, Properties, Topology, Watches};
@@ -45,7 +45,7 @@ enum Redundancy {
     Standby,
 }
 
-impl Word for Redundancy {}
+impl Keyword for Redundancy {}
 
 /// What monitors send to each other, and what they exchange with members about their role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -26,7 +26,7 @@ use super::{
     Cost, DetectionModel, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel, TopologyReadContext,
     TrafficPattern,
 };
-use crate::config::{TableReader, Word, default, optional};
+use crate::config::{Keyword, TableReader, default, optional};
 use crate::engine::cluster::{Cluster, NodeId};
 use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Context, PayloadId, Properties, Topology, Watches};
@@ -89,7 +89,7 @@ enum ProbeOrder {
     Random,
 }
 
-impl Word for ProbeOrder {}
+impl Keyword for ProbeOrder {}
 
 /// The default of `gossip_to_dead`.
 const DEFAULT_GOSSIP_TO_DEAD: Span = Span::from_secs(30);

@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 use std::collections::BinaryHeap;
 
 /// The pending events.
-pub struct Agenda<E> {
+pub struct HeapQueue<E> {
     heap: BinaryHeap<Entry<E>>,
 }
 
@@ -13,12 +13,12 @@ struct Entry<E> {
     event: E,
 }
 
-impl<E> Agenda<E> {
+impl<E> HeapQueue<E> {
     pub fn new() -> Self {
         Self { heap: BinaryHeap::new() }
     }
 
-    pub fn put(&mut self, at: u64, event: E) {
+    pub fn push(&mut self, at: u64, event: E) {
         self.heap.push(Entry { at, event });
     }
 

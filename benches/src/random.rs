@@ -46,14 +46,14 @@ impl Default for Latency {
     }
 }
 
-/// Picks `COUNT` distinct nodes that are not in `but`. There must be enough of them.
-pub fn pick<const COUNT: usize>(rng: &mut SmallRng, nodes: u32, but: &[u32]) -> [u32; COUNT] {
+/// Picks `COUNT` distinct nodes that are not in `excluded`. There must be enough of them.
+pub fn pick<const COUNT: usize>(rng: &mut SmallRng, nodes: u32, excluded: &[u32]) -> [u32; COUNT] {
     let mut picked = [0; COUNT];
     for index in 0..COUNT {
         // Only few of many nodes are picked, so drawing again is cheap.
         picked[index] = loop {
             let node = rng.random_range(0..nodes);
-            if !but.contains(&node) && !picked[..index].contains(&node) {
+            if !excluded.contains(&node) && !picked[..index].contains(&node) {
                 break node;
             }
         };
