@@ -78,6 +78,10 @@ fn rule_text(scenario: &Scenario) -> String {
     {
         when += &format!(" and a further {}", span_text(detector.margin));
     }
+    let network = scenario.network.to_network();
+    if let channels @ 2.. = u32::from(network.channel_count()) {
+        when += &format!(" on {} of {channels} channels", channels + 1 - network.required_channels);
+    }
     if let CheckSchedule::Scan { interval, .. } | CheckSchedule::Grid(interval) = scenario.detector.check {
         when += &format!(" (checked every {})", span_text(interval));
     }
