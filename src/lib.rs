@@ -21,14 +21,15 @@
 //!
 //! Runs are deterministic. The same scenario and seed give the same results on every machine, with any number of
 //! threads: random numbers depend on what they are for, not on the order of events ([`engine::rng`]), each run uses one
-//! thread, and results are combined in the order of the runs.
+//! thread, and results are combined in the order of the runs. Time is an integer, simultaneous events have a fixed order,
+//! and maths functions come from `libm`. `clippy.toml` bans hash maps and the wall clock.
 //!
 //! # Map of the source
 //!
 //! | module | contents |
 //! |---|---|
 //! | [`engine::traits`] | **start here**: what a topology, a detector, a fault and a latency distribution must provide |
-//! | [`topologies`], [`detectors`], [`faults`], [`latencies`] | the implementations, one file each |
+//! | [`topologies`], [`detectors`], [`faults`], [`latencies`] | the implementations, one module each |
 //! | [`engine`] | the simulator: [event loop](engine::simulation), [network](engine::network), [failure detection](engine::monitoring), [results of a run](engine::outcome) |
 //! | [`config`], [`scenario`], [`sweep`] | read a scenario file and report errors with their position |
 //! | [`logs`] | reads `ping` and garbage collection logs, and turns them into conditions |

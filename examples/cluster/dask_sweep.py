@@ -1,4 +1,4 @@
-"""A sweep on a cluster of Dask: dask_sweep.py SCENARIO SHARDS PARTS RESULTS [SCHEDULER]
+"""A sweep on a Dask cluster: dask_sweep.py SCENARIO SHARDS PARTS RESULTS [SCHEDULER]
 
 Without the address of a scheduler, the script starts two workers on this machine. If a worker dies, another worker continues
 its shard.

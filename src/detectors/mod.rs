@@ -4,7 +4,7 @@
 //!
 //! 1. Create a file beside this one with its keys, its [`Detector`] and its [`Advice`]. [`timeout`] is the shortest
 //!    example.
-//! 2. Add a line to the list below.
+//! 2. Add a line to the list below. This also declares the module.
 //!
 //! `docs/architecture.md` contains a complete example.
 //!

@@ -27,6 +27,7 @@ impl Detector for Timeout {
         *last = arrival.counts_from;
     }
 
+    // A detector whose deadline depends on earlier heartbeats must leave this out.
     fn has_fixed_timeout(&self) -> bool {
         true
     }

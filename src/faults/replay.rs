@@ -1,4 +1,4 @@
-//! Outages, pauses and delays from a log, in the order and at the distances in which they were measured.
+//! Outages, pauses and delays from a log, in the order and at the intervals at which they were measured.
 
 use std::sync::Arc;
 

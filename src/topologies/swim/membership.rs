@@ -1,4 +1,4 @@
-//! The status of members: alive, suspect or dead. When a suspicion times out, the member is declared dead.
+//! The status of members: alive, suspect or dead. When a suspicion times out, the member is considered dead.
 //!
 //! Updates can contradict each other. A higher incarnation wins, and only the member itself can raise its own. For
 //! the same incarnation, dead overrides suspect, and suspect overrides alive (Das, Gupta and Motivala 2002, section
@@ -157,7 +157,7 @@ impl Swim {
         }
     }
 
-    /// Declares a suspect dead, unless it refuted the suspicion or a newer suspicion has a later deadline.
+    /// Considers a suspect dead, unless it refuted the suspicion or a newer suspicion has a later deadline.
     pub(super) fn on_suspicion_timeout(
         &self,
         state: &mut MemberState,
