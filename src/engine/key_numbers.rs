@@ -3,7 +3,7 @@
 //! Data per key can then be stored in vectors. The hash table is never iterated, so its order cannot affect
 //! results.
 
-use crate::engine::rng::mix;
+use crate::engine::rng::STEP;
 
 /// Maps keys to consecutive numbers.
 #[derive(Clone, Debug, Default)]
@@ -47,7 +47,8 @@ impl KeyNumbers {
     #[inline]
     fn slot(&self, key: u64) -> usize {
         let mask = self.slots.len() - 1;
-        let mut position = mix(key) as usize & mask;
+        // Fibonacci hashing: the highest bits of the product.
+        let mut position = ((u128::from(key.wrapping_mul(STEP)) * self.slots.len() as u128) >> 64) as usize;
         while self.slots[position].1 != FREE && self.slots[position].0 != key {
             position = (position + 1) & mask;
         }

@@ -101,6 +101,12 @@ impl RandomSource {
 }
 
 impl RandomByTime {
+    /// The streams of `self` and `other` for this time. Both must have the same index bits, which saves work.
+    #[inline]
+    pub fn both_at(self, other: RandomByTime, time: Time) -> [Random; 2] {
+        [self.at(time), RandomByTime { entity_key: other.entity_key, ..self }.at(time)]
+    }
+
     /// The stream for this time.
     #[inline]
     pub fn at(self, time: Time) -> Random {
@@ -140,15 +146,12 @@ impl Random {
 pub struct Bernoulli {
     /// The probability in units of 2⁻⁵³.
     threshold: u64,
-    /// The same in units of 2⁻⁶⁴, with the 37 lowest bits set.
-    upper_bound: u64,
 }
 
 impl Bernoulli {
     /// Converts a probability.
     pub fn new(probability: f64) -> Bernoulli {
-        let threshold = (probability * (1u64 << 53) as f64).ceil() as u64;
-        Bernoulli { threshold, upper_bound: threshold.saturating_mul(1 << 11) | u64::MAX >> 27 }
+        Bernoulli { threshold: (probability * (1u64 << 53) as f64).ceil() as u64 }
     }
 
     /// Whether it is above zero.
@@ -159,16 +162,8 @@ impl Bernoulli {
 
     /// Returns true with this probability.
     #[inline]
-    pub fn occurs(self, random: Random) -> bool {
-        let bits = mix_high_bits(random.state.wrapping_add(STEP));
-        // If the probability is small, the high bits almost always rule the event out.
-        bits <= self.upper_bound && self.occurs_exactly(bits)
-    }
-
-    #[cold]
-    #[inline(never)]
-    fn occurs_exactly(self, bits: u64) -> bool {
-        mix_low_bits(bits) >> 11 < self.threshold
+    pub fn occurs(self, mut random: Random) -> bool {
+        random.bits() >> 11 < self.threshold
     }
 }
 
@@ -194,29 +189,18 @@ impl rand::TryRng for Random {
 }
 
 /// 2⁶⁴ divided by the golden ratio. Its multiples are evenly distributed (Knuth, vol. 3, section 6.4).
-const STEP: u64 = 0x9e37_79b9_7f4a_7c15;
+pub(super) const STEP: u64 = 0x9e37_79b9_7f4a_7c15;
 
 /// Mixes 64 bits so that each input bit affects every output bit. Different inputs have different outputs.
 /// This is the finalizer of SplitMix64 (Steele, Lea and Flood, 2014) with the constants of Evensen's
 /// "moremur".
 #[inline]
-pub fn mix(x: u64) -> u64 {
-    mix_low_bits(mix_high_bits(x))
-}
-
-/// The last step of [`mix`]. It does not change the 27 highest bits.
-#[inline]
-fn mix_low_bits(x: u64) -> u64 {
-    x ^ (x >> 27)
-}
-
-/// [`mix`] without its last step.
-#[inline]
-fn mix_high_bits(mut x: u64) -> u64 {
+pub fn mix(mut x: u64) -> u64 {
     x ^= x >> 27;
     x = x.wrapping_mul(0x3c79_ac49_2ba7_b653);
     x ^= x >> 33;
-    x.wrapping_mul(0x1c69_b3f7_4ac4_ae35)
+    x = x.wrapping_mul(0x1c69_b3f7_4ac4_ae35);
+    x ^ (x >> 27)
 }
 
 #[cfg(test)]
@@ -224,7 +208,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_chance_occurs_exactly_if_the_random_fraction_is_below_it() {
+    fn an_event_occurs_exactly_if_the_random_fraction_is_below_its_probability() {
         for index in 0..1000 {
             let mut random = RandomStreams::new(1, 0).of(RandomPurpose::Loss).at(0, index);
             let (start, fraction) = (random, random.fraction());

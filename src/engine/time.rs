@@ -93,12 +93,7 @@ impl Span {
     /// return longer samples.
     #[inline]
     pub fn from_seconds(seconds: f64) -> Span {
-        let nanos = seconds * 1e9 + 0.5;
-        // The conversion to 32 bits is faster, and enough for most latencies. NaN becomes 0.
-        if nanos < f64::from(u32::MAX) {
-            return Span(u64::from(nanos as u32));
-        }
-        Span((nanos as u64).min(Self::LONGEST.0))
+        Span(to_integer(seconds * 1e9 + 0.5, Self::LONGEST.0))
     }
 
     /// The duration in nanoseconds.
@@ -137,8 +132,20 @@ impl Span {
     /// Multiplies by a number from 0 to 1.
     #[inline]
     pub fn fraction(self, fraction: f64) -> Span {
-        Span(((self.0 as i64 as f64 * fraction) as i64).max(0) as u64)
+        Span(to_integer(self.0 as i64 as f64 * fraction, u64::MAX))
     }
+}
+
+/// Rounds down to an integer from 0 to `max`, which must be at least `u32::MAX`. NaN becomes 0.
+#[inline]
+fn to_integer(nanos: f64, max: u64) -> u64 {
+    #[inline(never)]
+    #[cold]
+    fn large(nanos: f64, max: u64) -> u64 {
+        (nanos as u64).min(max)
+    }
+    // The conversion to 32 bits is faster, and enough for most latencies.
+    if nanos < f64::from(u32::MAX) { u64::from(nanos as u32) } else { large(nanos, max) }
 }
 
 impl Add<Span> for Time {

@@ -2,7 +2,7 @@
 
 use super::Sampler;
 use super::degradation::LinkQuality;
-use crate::engine::rng::{Bernoulli, RandomByTime};
+use crate::engine::rng::{Bernoulli, Random, RandomByTime};
 use crate::engine::time::Time;
 
 /// What will happen to the messages of one kind on one link, until a fault changes the link. The results are those of
@@ -20,24 +20,33 @@ pub struct StableLink<'a> {
 }
 
 impl StableLink<'_> {
-    /// Whether the message that is sent at this time is lost.
+    /// When the message that is sent at this time arrives; `None` if it is lost.
     #[inline(always)]
-    pub fn loses(&self, sent: Time) -> bool {
-        self.loss.is_possible() && self.loss.occurs(self.loss_random.at(sent))
+    pub fn deliver(&self, sent: Time) -> Option<Time> {
+        let [latency, loss] = self.latency_random.both_at(self.loss_random, sent);
+        if self.loss.is_possible() && self.loss.occurs(loss) {
+            return None;
+        }
+        Some(self.add_latency(sent, latency))
     }
 
-    /// When the message that is sent at this time arrives, unless it is lost.
-    #[inline(always)]
+    /// The same for a message that is not lost.
+    #[inline]
     pub fn arrival(&self, sent: Time) -> Time {
-        let latency = self.sampler.latency(self.latency_random.at(sent));
+        self.add_latency(sent, self.latency_random.at(sent))
+    }
+
+    #[inline(always)]
+    fn add_latency(&self, sent: Time, random: Random) -> Time {
+        let latency = self.sampler.latency(random);
         sent + self.quality.map_or(latency, |quality| quality.latency(latency))
     }
 
     /// When these messages arrive, up to the first one that is lost. Unless `is_exact`, a time may be an upper bound
     /// within the same second.
     pub fn arrivals(&self, sent: &[Time], is_exact: bool, arrived: &mut Vec<Time>) {
-        let first_lost =
-            if self.loss.is_possible() { sent.iter().position(|time| self.loses(*time)) } else { None };
+        let is_lost = |time: &Time| self.loss.occurs(self.loss_random.at(*time));
+        let first_lost = if self.loss.is_possible() { sent.iter().position(is_lost) } else { None };
         let sent = &sent[..first_lost.unwrap_or(sent.len())];
         arrived.clear();
         arrived.extend_from_slice(sent);

@@ -39,12 +39,12 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     /// Sends a message in the usual case: one UDP channel, no partition, no event log.
     #[inline(always)]
     pub(super) fn send_plain(&mut self, in_flight: InFlight<T::Message>, position: u32) {
+        let message_key = MessageKey { time: self.now, kind: T::message_kind(&in_flight.message), position };
         self.count_sent(&in_flight);
         self.add_payload_reference(&in_flight);
-        let message_key = MessageKey { time: self.now, kind: T::message_kind(&in_flight.message), position };
         match self.network.deliver(self.link(in_flight.from, in_flight.to), message_key) {
             Delivery::Arrives(delay) => self.schedule_arrival(0, in_flight, delay),
-            _ => self.lose_in_network(&in_flight),
+            _ => self.lose_in_network(in_flight),
         }
     }
 
@@ -79,7 +79,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
                 }
                 Delivery::Lost => {
                     self.log_message(channel, &in_flight, MessageStep::Lost);
-                    self.lose_in_network(&in_flight);
+                    self.lose_in_network(in_flight);
                 }
             }
         }
@@ -116,9 +116,9 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 
     #[cold]
-    fn lose_in_network(&mut self, in_flight: &InFlight<T::Message>) {
-        self.report_missing(in_flight, DropReason::Lost);
-        self.lose_message(in_flight);
+    fn lose_in_network(&mut self, in_flight: InFlight<T::Message>) {
+        self.report_missing(&in_flight, DropReason::Lost);
+        self.lose_message(&in_flight);
     }
 
     pub(super) fn drop_at_partition(&mut self, in_flight: &InFlight<T::Message>) {

@@ -100,18 +100,13 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
 
     #[inline(always)]
     fn send(&mut self, to: NodeId, message: T::Message) {
-        let in_flight = InFlight {
-            sent: PackedTime(self.state.now),
-            from: self.node_index,
-            to: self.index_of(to),
-            message,
-        };
+        let (sent, from, to) = (PackedTime(self.state.now), self.node_index, self.index_of(to));
         let position = self.sent_messages;
         self.sent_messages += 1;
         if self.state.delivers_directly && self.state.network.is_plain() {
-            self.state.send_plain(in_flight, position);
+            self.state.send_plain(InFlight { sent, from, to, message }, position);
         } else {
-            self.state.send_with_extras(in_flight, position);
+            self.state.send_with_extras(InFlight { sent, from, to, message }, position);
         }
     }
 

@@ -205,6 +205,7 @@ impl Topology for Pull {
         &["request", "reply", "vote", "role", "role_request"]
     }
 
+    #[inline]
     fn message_kind(message: &Message) -> usize {
         match message {
             Message::ProbeRequest(_) => 0,

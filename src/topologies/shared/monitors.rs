@@ -354,6 +354,7 @@ impl Monitors {
         Some(RoleChange::Activated)
     }
 
+    #[inline(never)]
     fn send_to_others<T: MonitoredTopology>(
         context: &mut impl Context<T>,
         messages: impl IntoIterator<Item = MonitorMessage>,

@@ -159,10 +159,10 @@ impl Stretch {
             let (mut arrived, mut first_reply) = (sent, Time::NEVER);
             for (number, link) in links.iter().enumerate() {
                 let receiver = &mut receivers[number];
-                arrived = (!link.outward.loses(sent)).then(|| link.outward.arrival(sent))?;
+                arrived = link.outward.deliver(sent)?;
                 receiver.arrived.push(arrived);
                 if let Some(back) = &link.back {
-                    let replied = (!back.loses(arrived)).then(|| back.arrival(arrived))?;
+                    let replied = back.deliver(arrived)?;
                     receiver.replied.push(replied);
                     first_reply = first_reply.min(replied);
                 }
@@ -221,21 +221,19 @@ impl Stretch {
             // The same test as below, with one limit for all rounds.
             let interval = self.exchange.period.interval;
             let limit = self.max_duration.min(interval).min(after_previous.max(interval) - interval);
-            // The subtraction cannot wrap, because no round ends before it starts.
-            sent.iter()
-                .zip(ends)
-                .position(|(sent, end)| end.nanos().wrapping_sub(sent.nanos()) >= limit.nanos())
+            sent.iter().zip(ends).position(|(sent, end)| duration(*sent, *end) >= limit)
         } else {
             let mut next_deadline = first;
             sent.iter().zip(&sent[1..]).zip(ends).position(|((sent, next_sent), end)| {
                 let deadline = std::mem::replace(&mut next_deadline, *sent + after_previous);
-                end >= next_sent || *end > deadline || *end - *sent >= self.max_duration
+                end >= next_sent || *end > deadline || duration(*sent, *end) >= self.max_duration
             })
         };
         let count = first_late.unwrap_or(ends.len().min(sent.len() - 1));
         let timeout = self.exchange.reply.and_then(|reply| reply.timeout).unwrap_or_default();
-        let count = sent[..count].partition_point(|sent| (*sent + timeout).just_after() < self.until);
-        ends[..count].partition_point(|end| *end < self.until)
+        let ends_in_stretch =
+            |round: &usize| ends[*round].max((sent[*round] + timeout).just_after()) < self.until;
+        (0..count).rfind(ends_in_stretch).map_or(0, |last| last + 1)
     }
 
     fn probe_timeout(&self) -> Option<Span> {
@@ -306,6 +304,12 @@ impl Stretch {
             }
         }
     }
+}
+
+/// How long a round takes. No round ends before it starts, so this needs no overflow check.
+#[inline]
+fn duration(start: Time, end: Time) -> Span {
+    Span::from_nanos(end.nanos().wrapping_sub(start.nanos()))
 }
 
 /// Replaces the rough arrival time of the last message of a round.
