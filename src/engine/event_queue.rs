@@ -10,6 +10,8 @@
 //! sequentially, while a binary heap would access log₂ n scattered places. All slots share one arena of
 //! chunks, so memory is proportional to the number of waiting events.
 
+use std::ops::Range;
+
 use super::time::Time;
 
 /// Events, ordered by time.
@@ -54,6 +56,9 @@ const fn sortable(level: usize) -> usize {
         _ => 0,
     }
 }
+
+/// For up to this many new events, inserting each is always faster than sorting again.
+const MAX_INSERTED: usize = 4;
 
 /// Events in a chunk of the arena.
 const CHUNK: usize = 64;
@@ -109,14 +114,16 @@ impl<E: Copy> Queue<E> {
     /// Adds the new events of the open slot to `order`. Sorts again if there are many, and otherwise inserts each one.
     #[inline(never)]
     fn order_new_events(&mut self) {
-        let new = self.opened.len() - std::mem::take(&mut self.unordered)..self.opened.len();
-        if new.end as u64 > 1 << self.index_bits {
-            self.close_slot();
-            new.for_each(|index| self.insert(self.opened[index]));
-        } else if new.len() > (self.order.len() - self.cursor) / 2 {
+        let (count, end) = (std::mem::take(&mut self.unordered), self.opened.len());
+        let new = end - count..end;
+        if end as u64 > 1 << self.index_bits {
+            self.close_slot(new);
+        } else if count > MAX_INSERTED && count > (self.order.len() - self.cursor) / 2 {
             self.append_to_order(new.start);
         } else {
-            new.for_each(|index| self.insert_into_order(index));
+            for index in new {
+                self.insert_into_order(index);
+            }
         }
     }
 
@@ -135,6 +142,12 @@ impl<E: Copy> Queue<E> {
 
     fn insert_into_order(&mut self, index: usize) {
         let key = (self.opened[index].time - self.base) << self.index_bits | index as u64;
+        // A message often arrives before anything else happens.
+        if self.cursor > 0 && self.order.get(self.cursor).is_none_or(|next| key < *next) {
+            self.cursor -= 1;
+            self.order[self.cursor] = key;
+            return;
+        }
         let (Ok(earlier) | Err(earlier)) =
             self.order[self.cursor..].binary_search_by_key(&key, |other| *other);
         let position = self.cursor + earlier;
@@ -150,12 +163,13 @@ impl<E: Copy> Queue<E> {
 
     /// The open slot is full. Distributes its remaining events over the lower levels.
     #[cold]
-    fn close_slot(&mut self) {
+    fn close_slot(&mut self, unordered: Range<usize>) {
         self.opened_until = self.base;
         while self.cursor < self.order.len() {
             let entry = self.take_opened();
             self.insert(entry);
         }
+        unordered.for_each(|index| self.insert(self.opened[index]));
     }
 
     /// Removes the earliest event. Simultaneous events are removed in the order in which they were scheduled.

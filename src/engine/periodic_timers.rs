@@ -155,6 +155,7 @@ impl<T: Copy> PeriodicTimers<T> {
     }
 
     /// The separate timer with this number.
+    #[inline]
     pub(super) fn separate_timer(&self, number: u32) -> PeriodicTimer<T> {
         self.separate[number as usize]
     }

@@ -83,8 +83,8 @@ impl MissingMessageLog {
         if logs.is_empty() {
             logs.resize_with(if self.by_node { self.nodes } else { self.pairs }, Vec::new);
         }
-        let nodes = [to, from].map(|node_index| Some((node_index.as_usize(), Time::ZERO)));
-        let affected = if self.by_node { nodes } else { affected };
+        let of_node = |node_index: NodeIndex| Some((node_index.as_usize(), Time::ZERO));
+        let affected = if self.by_node { [of_node(to), of_node(from)] } else { affected };
         for (index, relevant_from) in affected.into_iter().flatten() {
             push_limited(&mut logs[index], MissingMessage { sent, from, to }, |message| {
                 message.sent >= relevant_from

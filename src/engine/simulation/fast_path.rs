@@ -327,7 +327,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         kind: usize,
         position: u32,
     ) -> Option<StableLink<'a>> {
-        let ends = [from, to].map(|node| self.node_order.node_at(node));
+        let ends = [self.node_order.node_at(from), self.node_order.node_at(to)];
         if self.partitions().blocks(ends[0], ends[1]) {
             return None;
         }

@@ -208,10 +208,10 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// How much longer faults make a node need for the message that it handles now.
     fn processing_delay(&self, node_index: NodeIndex) -> Span {
+        let Some(distributions) = self.slow_nodes.get(&node_index) else { return Span::ZERO };
         let node_stream = self.node_order.random_stream_id(node_index);
         let streams = self.run.random_streams.of(RandomPurpose::ProcessingDelay);
-        let distributions = self.slow_nodes.get(&node_index).into_iter().flatten();
-        let delays = distributions.map(|(fault_id, distribution)| {
+        let delays = distributions.iter().map(|(fault_id, distribution)| {
             // The upper half of the number identifies the fault in the scenario, the lower half one of its
             // occurrences.
             let (fault, occurrence) = (fault_id >> 32 << 32, fault_id & u64::from(u32::MAX));
@@ -268,7 +268,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// The host of a crashed process answers "connection refused".
     pub(super) fn send_refusal(&mut self, in_flight: InFlight<T::Message>) {
-        let [from, to] = [in_flight.to, in_flight.from].map(|node_index| self.node_order.node_at(node_index));
+        let [to, from] = self.sender_and_receiver(&in_flight);
         let link = self.link(in_flight.to, in_flight.from);
         let message_key =
             MessageKey { time: self.now, kind: T::message_kind(&in_flight.message), position: 0 };
@@ -283,8 +283,9 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         }
     }
 
+    #[inline]
     pub(super) fn sender_and_receiver(&self, in_flight: &InFlight<T::Message>) -> [NodeId; 2] {
-        [in_flight.from, in_flight.to].map(|node_index| self.node_order.node_at(node_index))
+        [self.node_order.node_at(in_flight.from), self.node_order.node_at(in_flight.to)]
     }
 
     #[inline]

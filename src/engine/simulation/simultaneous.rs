@@ -32,6 +32,7 @@ impl<E> SimultaneousEvents<E> {
     }
 
     fn sort(&mut self) {
+        // Unlike `sort_by_key`, this shares most of its code between topologies, which shortens the build.
         self.ranked.make_contiguous().sort_by_cached_key(|(rank, _)| *rank);
     }
 }

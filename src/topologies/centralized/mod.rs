@@ -432,6 +432,7 @@ impl Topology for Centralized {
         }
     }
 
+    #[inline]
     fn exchange(
         &self,
         view: &ClusterView<'_, State>,

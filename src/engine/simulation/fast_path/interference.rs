@@ -45,7 +45,9 @@ impl FaultTimes {
 
     /// The first time after `now` at which a fault can affect this node.
     pub(super) fn next(&self, node: NodeIndex, now: Time) -> Time {
-        let own = self.of_nodes.get(self.of_nodes.partition_point(|fault| *fault <= (node, now)));
+        let is_earlier =
+            |&(affected, time): &(NodeIndex, Time)| affected < node || affected == node && time <= now;
+        let own = self.of_nodes.get(self.of_nodes.partition_point(is_earlier));
         let own = own.filter(|(affected, _)| *affected == node).map_or(Time::NEVER, |(_, time)| *time);
         let other = self.of_cluster.get(self.of_cluster.partition_point(|time| *time <= now));
         other.map_or(own, |other| own.min(*other))
