@@ -280,6 +280,7 @@ fn platforms() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn gossip_and_swim() {
     compare("gossip", GOSSIP);
 }
@@ -296,11 +297,13 @@ fn coordination_and_consensus() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn data_stores() {
     compare("stores", STORES);
 }
 
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn load_balancers_and_networks() {
     compare("networks", NETWORKS);
 }

@@ -55,9 +55,11 @@ const ALIGNED: [(usize, usize, f64); 9] = [
 
 /// All nodes gossip at whole seconds, and the member crashes half a second after its last round. The number
 /// of nodes that have received its last heartbeat is a Markov chain, see [`PushRounds`].
-fn aligned_rounds(rows: &[(usize, usize, f64)]) -> Sheet {
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn gossip_with_aligned_rounds() {
     let mut sheet = Sheet::new("gossip");
-    for (seed, &(members, fanout, loss)) in (2101..).zip(rows) {
+    for (seed, &(members, fanout, loss)) in (2101..).zip(&ALIGNED) {
         let topology = format!("fanout = {fanout}, phase = 'aligned'");
         let experiment = experiment(seed, &topology, LATENCY, loss);
         let times = received(&experiment, members, 600, &s(LAST_ROUND + 0.5));
@@ -73,18 +75,7 @@ fn aligned_rounds(rows: &[(usize, usize, f64)]) -> Sheet {
             sheet.mean(&format!("mean rounds until {enough} have received it"), mean + 1.0, sd, &found);
         }
     }
-    sheet
-}
-
-#[test]
-fn gossip_with_aligned_rounds() {
-    aligned_rounds(&ALIGNED[..3]).close_part();
-}
-
-#[test]
-#[ignore = "long: run by .ci/nightly"]
-fn gossip_with_aligned_rounds_all_rows() {
-    aligned_rounds(&ALIGNED).close();
+    sheet.close();
 }
 
 /// members, exchange, fanout, latency
@@ -97,9 +88,11 @@ const RANDOM_PHASES: [(usize, &str, usize, f64); 5] = [
 ];
 
 /// No formula is known for random phases, so the times are compared with a reference simulation.
-fn random_phases(rows: &[(usize, &str, usize, f64)]) -> Sheet {
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn gossip_with_random_phases() {
     let mut sheet = Sheet::new("gossip-random-phases");
-    for (seed, &(members, exchange, fanout, latency)) in (2201..).zip(rows) {
+    for (seed, &(members, exchange, fanout, latency)) in (2201..).zip(&RANDOM_PHASES) {
         let topology = format!("exchange = '{exchange}', fanout = {fanout}");
         let experiment = experiment(seed, &topology, latency, 0.0);
         let times = received(&experiment, members, 1000, &between(LAST_ROUND, LAST_ROUND + 1.0));
@@ -110,18 +103,7 @@ fn random_phases(rows: &[(usize, &str, usize, f64)]) -> Sheet {
         sheet.case(parameters!(members, exchange, fanout, latency));
         sheet.two_means("mean time until all have received it (s)", mean_and_error(&known), &found);
     }
-    sheet
-}
-
-#[test]
-fn gossip_with_random_phases() {
-    random_phases(&RANDOM_PHASES[..1]).close_part();
-}
-
-#[test]
-#[ignore = "long: run by .ci/nightly"]
-fn gossip_with_random_phases_all_rows() {
-    random_phases(&RANDOM_PHASES).close();
+    sheet.close();
 }
 
 /// Tables store 16 bits of each counter and of each arrival's number. Both run out after 65,536 rounds.

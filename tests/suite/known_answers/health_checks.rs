@@ -114,9 +114,11 @@ const COUNTERS: [(f64, u32, u32, f64, f64, u64); 6] = [
 /// With k = `fall`, r = `rise`, s = 1 − f: checks until down = (1 − fᵏ) / ((1 − f) fᵏ) if a success resets
 /// the counter. If it decrements it: the mean hitting time of k by a walk that goes up with probability f,
 /// and otherwise down, but not below 0. Checks until up = (1 − sʳ) / ((1 − s) sʳ).
-fn checks_until_a_change(rows: &[(f64, u32, u32, f64, f64, u64)]) -> Sheet {
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn checks_until_marked_down_and_up() {
     let mut sheet = Sheet::new("health-checks");
-    for (seed, &(failure, fall, rise, reset, decrement, checks)) in (3101..).zip(rows) {
+    for (seed, &(failure, fall, rise, reset, decrement, checks)) in (3101..).zip(&COUNTERS) {
         for (offset, on_success, until_down) in [(0, "reset", reset), (50, "decrement", decrement)] {
             let records = Counter { fall, rise, on_success }.simulate(seed + offset, failure, checks, 40);
             let nodes = records.iter().flat_map(changes);
@@ -130,18 +132,7 @@ fn checks_until_a_change(rows: &[(f64, u32, u32, f64, f64, u64)]) -> Sheet {
             sheet.ratio("share of time down", share, &records, |run| (run.wrong_s(), run.pair_s()));
         }
     }
-    sheet
-}
-
-#[test]
-fn checks_until_marked_down_and_up() {
-    checks_until_a_change(&COUNTERS[..2]).close_part();
-}
-
-#[test]
-#[ignore = "long: run by .ci/nightly"]
-fn checks_until_marked_down_and_up_all_rows() {
-    checks_until_a_change(&COUNTERS).close();
+    sheet.close();
 }
 
 /// Whether a message is lost depends on its link and its time only, so the same checks fail under all

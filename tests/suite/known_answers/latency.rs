@@ -44,9 +44,11 @@ const WITH_LOSS: [(f64, f64, f64); 2] = [(0.1, 5.5e-05, 11.22334), (0.05, 3.2812
 
 /// Heartbeats every 2 s and a timeout of 10 s. After four losses in a row, the fifth heartbeat is lost or
 /// comes later than usual: P(wrong opinion after a heartbeat) = p⁴ (1 + p) / 2.
-fn wrong_opinions_with_packet_loss(rows: &[(f64, f64, f64)]) -> Sheet {
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn wrong_opinions_with_a_loss_of_5_and_10_percent() {
     let mut sheet = Sheet::new("latency-packet-loss");
-    for &(loss, per_heartbeat, hours) in rows {
+    for &(loss, per_heartbeat, hours) in &WITH_LOSS {
         let (detector, latency) = (timeout_detector(10.0), LogNormal(0.05, 0.02));
         let experiment =
             Experiment { seed: 1011, interval: 2.0, detector, latency, loss, ..Experiment::default() };
@@ -56,16 +58,5 @@ fn wrong_opinions_with_packet_loss(rows: &[(f64, f64, f64)]) -> Sheet {
         sample.compare_per_heartbeat(&mut sheet, per_heartbeat);
         sheet.rate("hours between wrong opinions", hours, 1.0 / sample.rate / 3600.0, sample.count());
     }
-    sheet
-}
-
-#[test]
-fn wrong_opinions_with_a_loss_of_10_percent() {
-    wrong_opinions_with_packet_loss(&WITH_LOSS[..1]).close_part();
-}
-
-#[test]
-#[ignore = "long: run by .ci/nightly"]
-fn wrong_opinions_with_a_loss_of_5_and_10_percent() {
-    wrong_opinions_with_packet_loss(&WITH_LOSS).close();
+    sheet.close();
 }

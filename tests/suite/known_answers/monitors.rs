@@ -36,9 +36,11 @@ const PROBES: [(u32, u32, f64, f64); 4] =
 
 /// Monitors that probe with their own phases are independent: the share of time is P(at least k of m), a
 /// binomial probability.
-fn monitors_that_probe(rows: &[(u32, u32, f64, f64)]) -> Sheet {
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn a_quorum_of_monitors_that_probe() {
     let mut sheet = Sheet::new("monitors-probes");
-    for (seed, &(monitors, quorum, each, known)) in (101..).zip(rows) {
+    for (seed, &(monitors, quorum, each, known)) in (101..).zip(&PROBES) {
         // With a timeout of 1.5 intervals, one failed probe is enough half of the time, and otherwise it
         // takes two: q = (f + f²) / 2, where f is the probability that a probe or its reply is lost.
         let failing = ((1.0f64 + 8.0 * each).sqrt() - 1.0) / 2.0;
@@ -49,18 +51,7 @@ fn monitors_that_probe(rows: &[(u32, u32, f64, f64)]) -> Sheet {
         sheet.case(parameters!(monitors, quorum, each));
         compare_quorum(&mut sheet, &experiment, quorum, known);
     }
-    sheet
-}
-
-#[test]
-fn a_quorum_of_monitors_that_probe() {
-    monitors_that_probe(&PROBES[..1]).close_part();
-}
-
-#[test]
-#[ignore = "long: run by .ci/nightly"]
-fn a_quorum_of_monitors_that_probe_all_rows() {
-    monitors_that_probe(&PROBES).close();
+    sheet.close();
 }
 
 /// timeout, loss, monitors, quorum; share of time in which a quorum is wrong

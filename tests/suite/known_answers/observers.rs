@@ -10,9 +10,11 @@ const CRASHES: [(u32, u32, u32, u32); 5] =
 
 /// With c of N members crashed and r observers of each: c C(c − 1, r) / C(N − 1, r) crashed members have no
 /// live observer and are never declared dead.
-fn without_a_live_observer(rows: &[(u32, u32, u32, u32)]) -> Sheet {
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn crashed_members_without_a_live_observer() {
     let mut sheet = Sheet::new("observers");
-    for (seed, &(nodes, observers, crashes, replications)) in (2301..).zip(rows) {
+    for (seed, &(nodes, observers, crashes, replications)) in (2301..).zip(&CRASHES) {
         for observer_choice in ["ring", "random"] {
             let topology =
                 format!("kind = 'peers', observers = {observers}, observer_choice = '{observer_choice}'");
@@ -27,16 +29,5 @@ fn without_a_live_observer(rows: &[(u32, u32, u32, u32)]) -> Sheet {
             sheet.sample_mean("crashed members without a live observer", known, &undetected);
         }
     }
-    sheet
-}
-
-#[test]
-fn crashed_members_without_a_live_observer() {
-    without_a_live_observer(&CRASHES[..2]).close_part();
-}
-
-#[test]
-#[ignore = "long: run by .ci/nightly"]
-fn crashed_members_without_a_live_observer_all_rows() {
-    without_a_live_observer(&CRASHES).close();
+    sheet.close();
 }

@@ -74,6 +74,7 @@ const RANDOM_LATENCY: [(f64, f64, f64, Distribution, f64, f64, f64, f64); 8] = [
 /// With X the difference of two latencies, a heartbeat that arrives is followed by a wrong opinion with
 /// probability Σ (1 − p) pᵏ P(X > T − (k + 1) η) over k ≥ 0. The rate per second is (1 − p)/η times that.
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn timeout_with_random_latency() {
     let mut sheet = Sheet::new("packet-loss-random-latency");
     for (seed, row) in (901..).zip(RANDOM_LATENCY) {

@@ -39,10 +39,13 @@ const PARETO: Distribution = Toml("{ kind = 'pareto', scale = '1s', shape = 2.5 
 /// the share is P = (e(T − η) − e(T)) / η and the duration ∫ e(y) dy / ηP, with y from T − η to T. With
 /// `catch_up = "none"`, η ⌊T/η⌋ replaces T in P. With m = ⌊T/η⌋ and Y = U + X, the duration is ((η (m + 1) −
 /// T) P(Y > mη) + η Σ P(Y > cη)) / P over c > m.
-fn single_pauses(rows: &[(f64, f64, Distribution, (f64, f64), (f64, f64), u32, f64)]) -> Sheet {
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn single_pauses_of_nodes() {
     const NODES: u32 = 1000;
     let mut sheet = Sheet::new("pauses");
-    for (seed, &(interval, timeout, pause, skipped, sent_on_resume, replications, rest)) in (5101..).zip(rows)
+    for (seed, &(interval, timeout, pause, skipped, sent_on_resume, replications, rest)) in
+        (5101..).zip(&SINGLE)
     {
         for (catch_up, (share, duration)) in
             [("none", skipped), ("one", sent_on_resume), ("all", sent_on_resume)]
@@ -64,18 +67,7 @@ fn single_pauses(rows: &[(f64, f64, Distribution, (f64, f64), (f64, f64), u32, f
             }
         }
     }
-    sheet
-}
-
-#[test]
-fn single_pauses_of_nodes() {
-    single_pauses(&SINGLE[..2]).close_part();
-}
-
-#[test]
-#[ignore = "long: run by .ci/nightly"]
-fn single_pauses_of_nodes_all_rows() {
-    single_pauses(&SINGLE).close();
+    sheet.close();
 }
 
 /// interval, timeout, mean duration of a pause, mean time until the next pause; seconds of each run

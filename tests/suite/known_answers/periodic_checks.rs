@@ -19,6 +19,7 @@ const RANDOM_PHASE: [(f64, f64, f64, Distribution, f64, f64, [f64; 3]); 6] = [
 /// With V the time to the next check, uniform from 0 to s: detection time = T + D − U + V. Mean T + E D − η/2
 /// + s/2, variance Var D + (η² + s²)/12.
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn checks_with_a_random_phase() {
     let mut sheet = Sheet::new("periodic-checks");
     for (seed, (interval, timeout, every, latency, mean, sd, quantiles)) in (301..).zip(RANDOM_PHASE) {
@@ -94,6 +95,7 @@ const TICKS: [(f64, u32, f64, Option<f64>, f64, [f64; 2]); 6] = [
 /// tick: detection time = L + kη + g − U. For random phases the mean is L + kη and the standard deviation
 /// η/√6, for a fixed g it is η/√12.
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn misses_counted_by_ticks() {
     let mut sheet = Sheet::new("periodic-ticks");
     for (seed, (interval, misses, latency, tick_after, mean, quantiles)) in (501..).zip(TICKS) {

@@ -17,6 +17,7 @@ const FIXED_RATE: [(f64, f64, u32, f64, f64, f64); 5] = [
 /// Probes every η with timeout τ; k failures in a row are needed. Detection time = R − L + (k − 1) η + τ,
 /// with R uniform from 0 to η.
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn probes_at_a_fixed_rate() {
     let mut sheet = Sheet::new("probes");
     for (seed, (interval, probe_timeout, misses, latency, mean, max)) in (601..).zip(FIXED_RATE) {
@@ -42,6 +43,7 @@ const FIXED_DELAY: [(f64, f64, u32, f64, f64, f64); 4] = [
 /// The same, but the interval begins when a probe ends: with its reply after 2L, or with its timeout.
 /// Detection time = R − L + (k − 1)(η + τ) + τ, with R uniform from 0 to η + 2L.
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn probes_with_a_fixed_delay() {
     let mut sheet = Sheet::new("probes-fixed-delay");
     for (seed, (interval, probe_timeout, misses, latency, mean, max)) in (651..).zip(FIXED_DELAY) {
@@ -70,9 +72,11 @@ const PACKET_LOSS: [(f64, f64, u32, f64, f64, f64, f64, f64); 4] = [
 /// With exponential latency of mean d and x = τ/d, a probe fails with probability f = 1 − (1 − p)² (1 − (1 +
 /// x) e⁻ˣ). Wrong opinions per second = (1 − f) fᵏ / η, their mean duration = η/(1 − f) − τ + 2d − τ x e⁻ˣ /
 /// (1 − (1 + x) e⁻ˣ).
-fn packet_loss(rows: &[(f64, f64, u32, f64, f64, f64, f64, f64)]) -> Sheet {
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn wrong_opinions_of_probes_with_packet_loss() {
     let mut sheet = Sheet::new("probes-packet-loss");
-    for (seed, &row) in (1701..).zip(rows) {
+    for (seed, &row) in (1701..).zip(&PACKET_LOSS) {
         let (interval, probe_timeout, misses, loss, mean_latency, failed_share, rate, duration) = row;
         let latency = Exponential(mean_latency);
         let sample = |seed, misses, horizon| {
@@ -90,16 +94,5 @@ fn packet_loss(rows: &[(f64, f64, u32, f64, f64, f64, f64, f64)]) -> Sheet {
         let failed: f64 = single.durations().iter().map(|duration| (duration / interval).ceil()).sum();
         sheet.share("share of failed probes", failed_share, failed as usize, single.sent() as usize);
     }
-    sheet
-}
-
-#[test]
-fn wrong_opinions_of_probes_with_packet_loss() {
-    packet_loss(&PACKET_LOSS[..2]).close_part();
-}
-
-#[test]
-#[ignore = "long: run by .ci/nightly"]
-fn wrong_opinions_of_probes_with_packet_loss_all_rows() {
-    packet_loss(&PACKET_LOSS).close();
+    sheet.close();
 }

@@ -157,16 +157,6 @@ impl Sheet {
         );
     }
 
-    /// The same for a quick test with some rows of a table that a longer test checks in full.
-    pub(super) fn close_part(self) {
-        self.must_agree();
-        if !rewrites() {
-            let committed = fs::read_to_string(self.path()).unwrap_or_default();
-            let new = lines_without(&self.lines, &committed);
-            assert!(new.is_empty(), "{}", self.difference("", &new));
-        }
-    }
-
     fn path(&self) -> std::path::PathBuf {
         project().join(format!("tests/known-answers/{}.csv", self.table))
     }

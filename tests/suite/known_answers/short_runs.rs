@@ -20,6 +20,7 @@ const SHORT: [(f64, f64, f64, f64, [f64; 4]); 4] = [
 
 /// The formulas are those of [`super::packet_loss`].
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn runs_shorter_than_a_good_period() {
     const DAY: f64 = 86_400.0;
     let mut sheet = Sheet::new("short-runs");

@@ -53,10 +53,12 @@ const GOSSIP: [(usize, usize, u32); 5] =
 /// A probe lasts a thousand gossip rounds, and the next one begins that long after its end. So members probe
 /// once more, shortly after the first declaration, and those that reach an informed member learn the update.
 /// Then no probe follows until all know.
-fn gossip_messages(rows: &[(usize, usize, u32)]) -> Sheet {
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn updates_in_gossip_messages() {
     const INTERVAL: f64 = 1000.0;
     let mut sheet = Sheet::new("swim-gossip");
-    for (seed, &(members, fanout, replications)) in (3601..).zip(rows) {
+    for (seed, &(members, fanout, replications)) in (3601..).zip(&GOSSIP) {
         let topology = format!(
             ", probe_timeout = '500ms', schedule = 'fixed-delay', gossip_interval = '1s', gossip_fanout = {fanout}, \
              retransmit_mult = {}, {BARE}",
@@ -84,22 +86,12 @@ fn gossip_messages(rows: &[(usize, usize, u32)]) -> Sheet {
             sheet.mean(&format!("mean rounds until {enough} have declared"), mean, sd, &found);
         }
     }
-    sheet
-}
-
-#[test]
-fn updates_in_gossip_messages() {
-    gossip_messages(&GOSSIP[..1]).close_part();
-}
-
-#[test]
-#[ignore = "long: run by .ci/nightly"]
-fn updates_in_gossip_messages_all_rows() {
-    gossip_messages(&GOSSIP).close();
+    sheet.close();
 }
 
 /// No formula is known, so the rounds are compared with a reference simulation.
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn updates_on_probes_and_replies() {
     let mut sheet = Sheet::new("swim-piggyback");
     for (seed, (members, replications)) in (3651..).zip([(8, 2_500), (32, 1_200), (100, 400)]) {
@@ -131,12 +123,14 @@ const MEMBERLIST: [(usize, f64, u32); 3] = [(10, 5.9, 2_000), (100, 10.1, 500), 
 /// by half of the last digit and by four standard errors of two samples of the size used here. There, all
 /// members know the update after another 0.3 to 0.7 s. Ten members are faster, because their own suspicions
 /// began at nearly the same time.
-fn memberlist(rows: &[(usize, f64, u32)]) -> Sheet {
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn memberlist_with_10_to_1000_members() {
     const ROUNDING: f64 = 0.05;
     const CRASH: f64 = 3.5;
     const LATENCY: f64 = 0.001;
     let mut sheet = Sheet::new("memberlist");
-    for (seed, &(members, mean, replications)) in (3701..).zip(rows) {
+    for (seed, &(members, mean, replications)) in (3701..).zip(&MEMBERLIST) {
         let experiment = experiment(seed, 1.0, "", Constant(LATENCY));
         let times = Declarations::of(&experiment, members, replications, CRASH, CRASH + 3.0 * mean);
         sheet.case(parameters!(members));
@@ -154,16 +148,5 @@ fn memberlist(rows: &[(usize, f64, u32)]) -> Sheet {
             "{members} members: {until_all} s until all know"
         );
     }
-    sheet
-}
-
-#[test]
-fn memberlist_with_10_and_100_members() {
-    memberlist(&MEMBERLIST[..2]).close_part();
-}
-
-#[test]
-#[ignore = "long: run by .ci/nightly"]
-fn memberlist_with_10_to_1000_members() {
-    memberlist(&MEMBERLIST).close();
+    sheet.close();
 }

@@ -66,6 +66,7 @@ const SHORT_INTERVALS: [(f64, f64, f64); 3] = [(0.15, 0.2, 0.05), (0.1, 0.2, 0.2
 /// heartbeat and the product over all k ≥ 0 before it. The share of time in which the newest heartbeat is
 /// missing is the mean of that over x from 0 to η.
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn a_heartbeat_waits_for_all_that_were_sent_before() {
     const STEP: f64 = 0.01;
     let mut sheet = Sheet::new("tcp-order");

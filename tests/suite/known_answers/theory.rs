@@ -108,9 +108,11 @@ fn calculated_per_second(scenario: &Scenario, case: &str) -> f64 {
     wrong_opinions_per_pair_day(scenario).unwrap_or_else(|| panic!("{case}: no formula")) / 86_400.0
 }
 
-fn frequent(rows: &[Row]) -> Sheet {
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn frequent_wrong_opinions() {
     let mut sheet = Sheet::new("theory");
-    for (seed, (case, topology, detector, loss, latency, lines)) in (8101..).zip(rows.iter().copied()) {
+    for (seed, (case, topology, detector, loss, latency, lines)) in (8101..).zip(FREQUENT.iter().copied()) {
         let [topology, detector] = [topology, detector].map(str::to_owned);
         let experiment = Experiment { seed, interval: 1.0, topology, detector, latency, loss };
         let scenario = experiment.scenario(10, &(runs(40, 100.0, 2000.0) + lines));
@@ -118,18 +120,7 @@ fn frequent(rows: &[Row]) -> Sheet {
         sheet.case(case);
         sheet.ratio("wrong opinions per second", known, &simulate(&scenario), count_and_seconds);
     }
-    sheet
-}
-
-#[test]
-fn frequent_wrong_opinions() {
-    frequent(&FREQUENT[..3]).close_part();
-}
-
-#[test]
-#[ignore = "long: run by .ci/nightly"]
-fn frequent_wrong_opinions_in_all_cases() {
-    frequent(&FREQUENT).close();
+    sheet.close();
 }
 
 /// Compares a wrong opinion that is too rare to be simulated with a second formula.

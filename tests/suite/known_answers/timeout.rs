@@ -55,6 +55,7 @@ const FURTHER_DISTRIBUTIONS: [(Distribution, f64, f64); 6] = [
 
 /// Mean detection time = T + E D − η/2, whatever the distribution of D.
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn only_the_mean_latency_changes_the_mean_detection_time() {
     let mut sheet = Sheet::new("timeout-latency-distributions");
     for (seed, (latency, latency_mean, variance)) in (121..).zip(FURTHER_DISTRIBUTIONS) {
@@ -132,6 +133,7 @@ const SINCE_SENT: [(f64, f64, f64, Distribution, Moments); 4] = [
 /// Detection time = T − U − Kη, whatever the latency, with K lost heartbeats before the crash. Mean: T − η/2
 /// − ηp/(1 − p).
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn timeout_since_the_heartbeat_was_sent() {
     let mut sheet = Sheet::new("timeout-since-sent");
     for (seed, (interval, timeout, loss, latency, (mean, sd))) in (1201..).zip(SINCE_SENT) {

@@ -81,6 +81,7 @@ fn replace(value: &Value, path: &str, all: &mut Vec<Change>) {
 }
 
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn the_schema_and_hbsim_agree_about_changed_scenarios() {
     let folders = ["scenarios", "tests/rich"];
     let files = folders.iter().flat_map(|folder| files_in(&project().join(folder)));

@@ -6,6 +6,7 @@ use super::{RESUME, TestFolder, assert_same_files};
 use crate::program::wait;
 
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn all_processes_succeed_with_the_same_results() {
     let (folder, expected) = TestFolder::with_results("concurrent");
     let shard = "sweep small.toml --shard 1/1 --out parts --resume --threads 1";

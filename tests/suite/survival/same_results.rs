@@ -17,6 +17,7 @@ fn digest_and_runs(results: &Path) -> [String; 2] {
 }
 
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn results_do_not_depend_on_threads_shards_and_interruptions() {
     let mut random = Random(6);
     for precision in ["", " --precision 30%"] {
