@@ -12,7 +12,7 @@ use super::values::FromValue;
 
 /// Declares a table of the scenario file as a struct.
 ///
-/// ```ignore
+/// ```text
 /// crate::table! {
 ///     /// The expected arrival of the next heartbeat plus a fixed margin.
 ///     pub struct Chen(heartbeats: HeartbeatTiming) {
