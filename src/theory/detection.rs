@@ -4,7 +4,7 @@ use super::claim::{ClaimTopic, Measure, PredictedValue, TheoryClaim, ValueUnit};
 use super::observer::Observer;
 use super::swim::ProbedMembers;
 use super::{leader, swim};
-use crate::engine::monitoring::CheckSchedule;
+use crate::engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
 use crate::engine::traits::Latency;
 use crate::metrics::DetectedBy;
 use crate::scenario::Scenario;
@@ -36,11 +36,20 @@ pub(super) fn detection_claims(scenario: &Scenario) -> Vec<TheoryClaim> {
     };
     let mut claims = claims.map_or_else(unknown, Vec::from);
     if scenario.network.default.latency.quantile(1.0).is_infinite()
+        && !maximum_ignores_latency(scenario)
         && let Some(latest) = claims.get_mut(2)
     {
         latest.value = PredictedValue::Unknown("the latency has no maximum".to_owned());
     }
     claims
+}
+
+/// Whether the timeout starts when a heartbeat is sent, and no further message is needed after it.
+fn maximum_ignores_latency(scenario: &Scenario) -> bool {
+    let topology = scenario.topology_model();
+    scenario.detector.timestamp == HeartbeatTimestamp::Sent
+        && topology.probe_timeout.is_none()
+        && matches!(topology.detection, DetectionModel::Observers { quorum: 1, .. })
 }
 
 /// The claims about minimum, mean and maximum, still without values.
