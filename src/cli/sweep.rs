@@ -62,7 +62,8 @@ fn print_cost(plan: &Plan, arguments: &SweepArguments) -> Result<(), CliError> {
     for cell in 0..plan.cells() {
         let group = plan.group_of(cell);
         let (cost, runs) = (plan.cost(group), plan.replications(group));
-        let mut line = vec![cell.to_string()];
+        let mut line = Vec::with_capacity(columns.len());
+        line.push(cell.to_string());
         line.extend(plan.labels(cell));
         line.push(runs.to_string());
         if plan.cells_in_group(group)[0] == cell {
@@ -77,9 +78,9 @@ fn print_cost(plan: &Plan, arguments: &SweepArguments) -> Result<(), CliError> {
         line.push(group.to_string());
         lines.push(line);
     }
+    print(ReportTable::new(&columns, lines).to_text())?;
     print(format!(
-        "{}\n{} cells in {} groups with shared simulations: {} events, about {} on {threads} threads, up to {} of memory\n",
-        ReportTable::new(&columns, lines).to_text(),
+        "\n{} cells in {} groups with shared simulations: {} events, about {} on {threads} threads, up to {} of memory\n",
         format_number(f64::from(plan.cells())),
         format_number(f64::from(plan.groups())),
         format_number(events),

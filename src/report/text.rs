@@ -53,19 +53,19 @@ impl ReportTable {
     /// The table with aligned columns.
     pub fn to_text(&self) -> String {
         let height = self.columns.iter().map(|column| column.name.lines().count()).max().unwrap_or(0);
-        let mut lines: Vec<Vec<&str>> = Vec::new();
+        let mut header: Vec<Vec<String>> = Vec::new();
         for from_below in (0..height).rev() {
             let names = self.columns.iter().map(|column| column.name.lines().nth_back(from_below));
-            lines.push(names.map(Option::unwrap_or_default).collect());
+            header.push(names.map(|name| name.unwrap_or_default().to_owned()).collect());
         }
-        lines.extend(self.rows.iter().map(|row| row.iter().map(String::as_str).collect()));
+        let lines = || header.iter().chain(&self.rows);
         let width = |column| {
-            lines.iter().filter_map(|line| line.get(column)).map(|cell: &&str| cell.chars().count()).max()
+            lines().filter_map(|line| line.get(column)).map(|cell: &String| cell.chars().count()).max()
         };
         let widths: Vec<usize> = (0..self.columns.len()).map(|column| width(column).unwrap_or(0)).collect();
 
         let mut text = String::new();
-        for line in &lines {
+        for line in lines() {
             let mut aligned = String::new();
             for ((cell, column), width) in line.iter().zip(&self.columns).zip(&widths) {
                 aligned += &if column.is_numeric {
