@@ -30,7 +30,8 @@ pub const SWIM: Workload = Workload {
         Figure { head: "suspicions", key: "suspicions", hbsim: None, decimals: 0 },
     ],
     expected: check::expected,
-    hbsim: Scenario { file: "w3.toml", settings: |_| Vec::new() },
+    // The workload has no gossip messages. With them, one suspicion would add a tenth to all messages.
+    hbsim: Scenario { file: "w3.toml", settings: |_| vec!["topology.gossip_interval=0s".to_owned()] },
     peers: &[
         Baseline {
             name: "std BinaryHeap",
