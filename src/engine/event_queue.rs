@@ -57,7 +57,7 @@ const fn sortable(level: usize) -> usize {
     }
 }
 
-/// For up to this many new events, inserting each is always faster than sorting again.
+/// Up to this many new events are always inserted one by one.
 const MAX_INSERTED: usize = 4;
 
 /// Events in a chunk of the arena.
