@@ -7,9 +7,9 @@ use std::path::Path;
 
 use hbsim::Simulation;
 use hbsim::config::Document;
-use hbsim::engine::time::{Span, Time};
 use hbsim::engine::traits::{Detector, HeartbeatArrival};
 use hbsim::scenario::Scenario;
+use hbsim::units::time::{Span, Time};
 
 const SCENARIO: &str = r#"
     duration = "1h"

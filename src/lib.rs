@@ -84,7 +84,6 @@ pub mod files;
 pub mod latencies;
 pub mod logs;
 pub mod metrics;
-pub mod numbers;
 pub mod output;
 pub mod report;
 pub mod runner;
@@ -95,5 +94,6 @@ pub mod sweep;
 pub mod theory;
 pub mod topologies;
 pub mod tuning;
+pub mod units;
 
 pub use simulation::Simulation;

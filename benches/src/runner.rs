@@ -21,6 +21,11 @@ mod swim;
 mod engine {
     pub mod event_queue;
     pub mod rng;
+}
+
+#[path = "../../src/units"]
+#[allow(dead_code)]
+mod units {
     pub mod time;
 }
 

@@ -4,8 +4,9 @@ use super::arguments::CheckArguments;
 use super::error::{CliError, print, print_to_stderr};
 use crate::engine::cluster::Cluster;
 use crate::faults::FaultConfig;
-use crate::output::{format_number, predicted_detection};
+use crate::output::predicted_detection;
 use crate::runner::{Plan, format_bytes};
+use crate::units::numbers::format_number;
 
 pub(super) fn check(arguments: &CheckArguments) -> Result<(), CliError> {
     let scenario = arguments.source.read()?;

@@ -6,10 +6,10 @@ use super::error::{CliError, print};
 use super::execution::Execution;
 use super::sweep_results::SweepResults;
 use crate::config::InputFiles;
-use crate::numbers::format_number;
 use crate::report::ReportTable;
 use crate::runner::{Experiment, Plan, format_bytes};
 use crate::sweep::Sweep;
+use crate::units::numbers::format_number;
 
 pub(super) fn sweep(arguments: &SweepArguments) -> Result<(), CliError> {
     let (source, options) = (&arguments.source, &arguments.options);

@@ -4,10 +4,10 @@ use super::arguments::{OutputFormat, OutputOptions};
 use super::error::{CliError, print_to_stderr, stdout};
 use super::execution::Execution;
 use crate::engine::digest::Digest;
-use crate::numbers::counted;
 use crate::output::{CellColumns, CellRow, CsvColumns, SweepReport, conditions_notes, write_scenario};
 use crate::report::{DataWriter, Report};
 use crate::runner::{Experiment, Plan, PrecisionGoal};
+use crate::units::numbers::counted;
 
 /// What to show, and where.
 pub(super) struct SweepResults<'a> {

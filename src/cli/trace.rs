@@ -16,11 +16,11 @@ use super::why::{check_replication, check_run_fits};
 use crate::engine::cluster::NodeId;
 use crate::engine::event_log::{EventFilter, EventSelector, RecordedEvents};
 use crate::engine::simulation::RunControl;
-use crate::engine::time::{Span, Time};
-use crate::numbers::exact_seconds;
 use crate::output::Trace;
 use crate::runner::{RunnerError, ScenarioRunner};
 use crate::scenario::Scenario;
+use crate::units::numbers::exact_seconds;
+use crate::units::time::{Span, Time};
 
 #[derive(Debug, Args)]
 pub(super) struct TraceArguments {

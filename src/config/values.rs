@@ -10,8 +10,8 @@ use super::diagnostic::printable;
 use super::document::{Value, ValueKind};
 use super::table::ValuePosition;
 use super::value_type::{Bounds, UNBOUNDED, ValueType};
-use crate::engine::frequency::Frequency;
-use crate::engine::time::Span;
+use crate::units::frequency::Frequency;
+use crate::units::time::Span;
 
 /// A type that can be the value of a key. `Context` is what it needs to know about the rest of the scenario.
 pub trait FromValue<Context = ()>: Sized {

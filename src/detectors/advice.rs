@@ -1,7 +1,7 @@
 //! What predictions and reports need to know about a detector, and which of its settings to change.
 
 use super::{DynDetector, SilenceBeforeSuspicion, SteadyHeartbeats};
-use crate::engine::time::Span;
+use crate::units::time::Span;
 
 /// How to make a detector wait longer, or detect crashes sooner, and what can be predicted about it.
 pub trait Advice: DynDetector {

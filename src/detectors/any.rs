@@ -1,8 +1,8 @@
 //! One type for all detectors, so that the event loop is compiled only once for each topology.
 
 use super::{DetectorKind, Misses, Timeout, misses};
-use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival};
+use crate::units::time::{Span, Time};
 
 /// Any detector. The two most common ones are called directly, and their histories need no allocation.
 #[derive(Clone, Copy)]

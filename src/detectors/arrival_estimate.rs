@@ -5,8 +5,8 @@
 //! offset between two clocks makes all heartbeats late by the same amount.
 
 use super::window::{Window, value_of};
-use crate::engine::time::{Span, Time};
 use crate::engine::traits::HeartbeatArrival;
+use crate::units::time::{Span, Time};
 
 /// What is remembered of the heartbeats of one node.
 #[derive(Clone, Debug)]

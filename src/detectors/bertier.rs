@@ -17,7 +17,7 @@ use super::arrival_estimate::{ArrivalEstimate, offset_time};
 use super::window::Window;
 use super::{Advice, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting};
 use crate::config::default;
-use crate::engine::time::{Span, Time};
+use crate::units::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival};
 
 crate::table! {

@@ -20,7 +20,7 @@ use super::{
 };
 use crate::config::{Keyword, TableReader, default, optional};
 use crate::engine::monitoring::grid_at_or_after;
-use crate::engine::time::{Span, Time};
+use crate::units::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival};
 
 crate::table! {

@@ -7,7 +7,7 @@ use crate::config::{
     FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
 };
 use crate::engine::monitoring::{AtDeadline, CheckSchedule, HeartbeatTimestamp};
-use crate::engine::time::Span;
+use crate::units::time::Span;
 
 crate::table! {
     /// How long a node may be silent before an observer suspects it.

@@ -15,7 +15,7 @@ mod latency_window;
 use self::latency_window::LatencyWindow;
 use super::{Advice, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting};
 use crate::config::{TableReader, default, optional, required};
-use crate::engine::time::{Span, Time};
+use crate::units::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival};
 
 crate::table! {

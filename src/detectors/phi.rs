@@ -26,7 +26,7 @@ use super::{
     rounded_up,
 };
 use crate::config::{Keyword, TableReader, default, optional};
-use crate::engine::time::{Span, Time};
+use crate::units::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival};
 pub use model::Model;
 

@@ -1,6 +1,6 @@
 //! How long a crashed node is silent before it is suspected, for the formulas that predict results.
 
-use crate::engine::time::Span;
+use crate::units::time::Span;
 
 /// How heartbeats arrive when there are no faults.
 #[derive(Clone, Copy, Debug, PartialEq)]

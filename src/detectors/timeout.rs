@@ -4,7 +4,7 @@
 
 use super::{Advice, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting, TimeoutKey};
 use crate::config::required;
-use crate::engine::time::{Span, Time};
+use crate::units::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival};
 
 crate::table! {

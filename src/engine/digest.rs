@@ -6,7 +6,7 @@
 use std::fmt;
 
 use super::rng::mix;
-use super::time::Time;
+use crate::units::time::Time;
 
 /// A 128-bit hash in two 64-bit halves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]

@@ -12,7 +12,7 @@ use super::cluster::{NodeId, Pair};
 use super::fault_effect::FaultEffect;
 use super::opinion::Opinion;
 use super::outcome::ElectionRole;
-use super::time::Time;
+use crate::units::time::Time;
 use lasting_events::LastingEvents;
 pub use lasting_events::Period;
 

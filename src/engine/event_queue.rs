@@ -12,7 +12,7 @@
 
 use std::ops::Range;
 
-use super::time::Time;
+use crate::units::time::Time;
 
 /// Events, ordered by time.
 pub struct Queue<E> {

@@ -5,7 +5,7 @@
 
 use super::cluster::{Cluster, NodeId};
 use super::rng::Random;
-use super::time::{Span, Time};
+use crate::units::time::{Span, Time};
 
 /// The rounds that a timer causes as long as no fault occurs and all messages arrive in time.
 #[derive(Clone, Copy, Debug)]

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use serde::Serialize;
 
 use super::cluster::NodeId;
-use super::time::Span;
 use super::traits::Latency;
+use crate::units::time::Span;
 
 /// A fault starts or ends.
 #[derive(Clone, Debug)]

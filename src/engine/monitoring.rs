@@ -27,8 +27,8 @@ use super::network::partitions::Partitions;
 use super::node_order::{NodeIndex, NodeOrder};
 use super::outcome::Scorer;
 use super::rng::{RandomPurpose, RandomStreams};
-use super::time::{Span, Time};
 use super::traits::{Detector, HeartbeatArrival, Opinion, Properties};
+use crate::units::time::{Span, Time};
 use channels_and_clocks::ChannelsAndClocks;
 pub use declaration_policy::{
     DeclarationLimit, DeclarationPolicy, DeclarationRate, MassFailureAlarm, PauseGuard,

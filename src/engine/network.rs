@@ -11,9 +11,9 @@ mod tcp;
 use std::ops::Range;
 
 use super::rng::{Random, RandomByTime, mix};
-use super::time::{Span, Time};
 use super::traits::Latency;
 use crate::config::{TableReader, default, required};
+use crate::units::time::{Span, Time};
 pub use delivery::{NetworkState, SendAttempt};
 pub use stable_link::StableLink;
 pub use tcp::{SegmentId, Settled, TcpConnections};

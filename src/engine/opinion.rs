@@ -1,6 +1,6 @@
 //! What nodes conclude about others.
 
-use super::time::Time;
+use crate::units::time::Time;
 
 /// Whether an observer considers a subject alive or dead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]

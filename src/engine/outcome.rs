@@ -16,8 +16,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::cluster::{Cluster, NodeId, Pair};
 use super::outcome::run_outcome::{MissingCounts, Outcome, WrongOpinion, WrongOpinionEnd};
-use super::time::{Span, Time};
 use super::traits::{Authority, Properties, Watches};
+use crate::units::time::{Span, Time};
 use availability::SplitBrain;
 use crashes::OpenCrash;
 pub use leadership::ElectionRole;

@@ -2,7 +2,7 @@
 
 use super::cluster::Cluster;
 use super::node_order::NodeIndex;
-use super::time::Time;
+use crate::units::time::Time;
 
 /// Counts the messages of each node in each second.
 ///

@@ -6,7 +6,7 @@
 //! are separate.
 
 use super::node_order::NodeIndex;
-use super::time::{Span, Time};
+use crate::units::time::{Span, Time};
 
 /// What happens when a periodic timer expires while the process is paused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]

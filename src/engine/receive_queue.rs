@@ -2,8 +2,8 @@
 
 use std::collections::VecDeque;
 
-use super::time::{Span, Time};
 use crate::config::{default, required};
+use crate::units::time::{Span, Time};
 
 crate::table! {
     /// How fast an observer processes messages. It processes one at a time, and the others wait.

@@ -21,7 +21,7 @@ pub use super::payloads::PayloadId;
 pub use super::periodic_timers::MissedTimers;
 pub use super::receive_queue::Capacity;
 use super::rng::{Random, RandomPurpose, RandomStreams};
-use super::time::{Span, Time};
+use crate::units::time::{Span, Time};
 
 // ---------------------------------------------------------------------------------------------------------
 // Topologies

@@ -3,7 +3,7 @@
 use super::{FaultReadContext, FaultSchedule};
 use crate::config::required;
 use crate::engine::cluster::Cluster;
-use crate::engine::time::{Span, Time};
+use crate::units::time::{Span, Time};
 use crate::engine::traits::{Fault, FaultContext, FaultEffect, FaultEvent};
 
 crate::table! {

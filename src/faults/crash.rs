@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::{FaultReadContext, FaultSchedule, StartTimes};
 use crate::config::{Keyword, default};
 use crate::engine::cluster::Cluster;
-use crate::engine::time::{Span, Time};
+use crate::units::time::{Span, Time};
 use crate::engine::traits::{Fault, FaultContext, FaultEffect, FaultEvent};
 
 crate::table! {

@@ -6,7 +6,7 @@ use super::timing::fault_events;
 use super::{FaultReadContext, FaultTiming, NodeSet, Target};
 use crate::config::{TableReader, default, optional, required};
 use crate::engine::cluster::Cluster;
-use crate::engine::time::{Span, Time};
+use crate::units::time::{Span, Time};
 use crate::engine::traits::{Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent};
 
 crate::table! {

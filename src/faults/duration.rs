@@ -5,9 +5,9 @@ use serde::Serialize;
 use super::FaultReadContext;
 use crate::config::{FileLoader, FromValue, Value, ValueKind, ValuePosition, ValueType};
 use crate::engine::rng::Random;
-use crate::engine::time::Span;
 use crate::engine::traits::Latency;
 use crate::latencies::LatencyDistribution;
+use crate::units::time::Span;
 
 /// A duration as the scenario gives it.
 #[derive(Clone, Debug, Serialize)]

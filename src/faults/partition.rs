@@ -13,7 +13,7 @@ use crate::config::{
     FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
 };
 use crate::engine::cluster::{Cluster, NodeId};
-use crate::engine::time::{Span, Time};
+use crate::units::time::{Span, Time};
 use crate::engine::traits::{
     BlockedDirection, Fault, FaultContext, FaultEffect, FaultEvent, NetworkPartition,
 };

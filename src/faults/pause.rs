@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::{FaultReadContext, FaultSchedule};
 use crate::config::{Keyword, TableReader, default, optional};
 use crate::engine::cluster::Cluster;
-use crate::engine::time::{Span, Time};
+use crate::units::time::{Span, Time};
 use crate::engine::traits::{
     Fault, FaultContext, FaultEffect, FaultEvent, PauseEffect, PauseScope, ResumeOrder,
 };

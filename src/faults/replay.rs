@@ -2,12 +2,11 @@
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
+use crate::logs::ReplayKind;
 use super::{FaultReadContext, Target};
-use crate::config::{Keyword, TableReader, default, optional, required};
+use crate::config::{TableReader, default, optional, required};
 use crate::engine::cluster::{Cluster, NodeId};
-use crate::engine::time::{Span, Time};
+use crate::units::time::{Span, Time};
 use crate::engine::traits::{
     BlockedDirection, Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent, FaultTarget,
     NetworkPartition, PauseEffect, PauseScope, ResumeOrder,
@@ -46,34 +45,6 @@ crate::table! {
         pub source: String = default(String::new()) => source.replace(char::is_control, " "),
     }
     check ReplayEvent::check;
-}
-
-/// What happens to a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum ReplayKind {
-    /// It is cut off from all others.
-    Outage,
-    /// Its process is paused.
-    Pause,
-    /// The messages that it sends are late.
-    Delay,
-    /// Its links lose more messages.
-    Loss,
-}
-
-impl Keyword for ReplayKind {}
-
-impl ReplayKind {
-    /// Its name in a scenario.
-    pub fn word(self) -> &'static str {
-        match self {
-            ReplayKind::Outage => "outage",
-            ReplayKind::Pause => "pause",
-            ReplayKind::Delay => "delay",
-            ReplayKind::Loss => "loss",
-        }
-    }
 }
 
 impl ReplayEvent {

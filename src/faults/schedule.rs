@@ -4,8 +4,8 @@ use super::timing::fault_events;
 use super::{FaultReadContext, FaultTiming, Target};
 use crate::config::{TableReader, required};
 use crate::engine::cluster::Cluster;
-use crate::engine::time::{Span, Time};
 use crate::engine::traits::{FaultContext, FaultEffect, FaultEvent};
+use crate::units::time::{Span, Time};
 
 crate::table! {
     /// Which nodes a fault affects, when and for how long.

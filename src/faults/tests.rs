@@ -5,10 +5,10 @@ use std::path::Path;
 use super::plan_all;
 use crate::config::Document;
 use crate::engine::rng::RandomStreams;
-use crate::engine::time::Time;
 use crate::engine::traits::{FaultEvent, FaultTarget};
 use crate::scenario::Scenario;
 use crate::topologies::TopologyConfig;
+use crate::units::time::Time;
 
 const TIMEOUT: &str = "detector = { kind = 'timeout', timeout = '3s' }";
 const MONITORED: &str = "topology = { kind = 'centralized', monitors = 2 }";

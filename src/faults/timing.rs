@@ -9,9 +9,9 @@ use super::selector::Selection;
 use super::{FaultReadContext, Target};
 use crate::config::{FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, optional, required};
 use crate::engine::rng::{Random, RandomPurpose};
-use crate::engine::time::{Span, Time};
 use crate::engine::traits::{FaultContext, FaultEffect, FaultEvent, FaultTarget, Latency};
 use crate::latencies::LatencyDistribution;
+use crate::units::time::{Span, Time};
 
 crate::table! {
     /// When a fault starts, and how long it lasts.

@@ -8,7 +8,7 @@ use super::DelayDistribution;
 use crate::config::required;
 use crate::engine::network::Sampler;
 use crate::engine::rng::Random;
-use crate::engine::time::Span;
+use crate::units::time::Span;
 
 crate::table! {
     /// Always the same duration.

@@ -7,8 +7,8 @@ use super::{DelayDistribution, DistributionKind};
 use crate::config::{FileLoader, TableReader, default, optional};
 use crate::engine::network::Sampler;
 use crate::engine::rng::Random;
-use crate::engine::time::Span;
 use crate::engine::traits::Latency;
+use crate::units::time::Span;
 
 // `floor` is the time that no message can avoid, such as the speed of light in the fibre. `cap` is where something gives
 // up waiting, such as a transport that retries or a bounded queue.

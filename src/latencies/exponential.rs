@@ -10,7 +10,7 @@ use rand_distr::{Distribution, Exp1};
 use super::DelayDistribution;
 use crate::config::required;
 use crate::engine::rng::Random;
-use crate::engine::time::Span;
+use crate::units::time::Span;
 
 crate::table! {
     /// The waiting time in a busy queue.

@@ -10,7 +10,7 @@ use rand_distr::Distribution;
 use super::{DelayDistribution, capped_share};
 use crate::config::required;
 use crate::engine::rng::Random;
-use crate::engine::time::Span;
+use crate::units::time::Span;
 use crate::statistics::special::{inverse_regularised_gamma, regularised_gamma, regularised_gamma_beyond};
 
 crate::table! {

@@ -16,7 +16,7 @@ use super::{DelayDistribution, capped_share};
 use crate::config::{TableReader, optional};
 use crate::engine::network::Sampler;
 use crate::engine::rng::{Random, RandomByTime};
-use crate::engine::time::{Span, Time};
+use crate::units::time::{Span, Time};
 use crate::statistics::special::{normal_cdf, normal_quantile};
 
 crate::table! {

@@ -8,7 +8,7 @@ use std::fmt;
 use super::{DelayDistribution, LatencyDistribution};
 use crate::config::{FileLoader, required};
 use crate::engine::rng::Random;
-use crate::engine::time::Span;
+use crate::units::time::Span;
 use crate::engine::traits::Latency;
 
 crate::table! {

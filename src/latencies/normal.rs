@@ -14,7 +14,7 @@ use rand_distr::{Distribution, StandardNormal};
 use super::DelayDistribution;
 use crate::config::required;
 use crate::engine::rng::Random;
-use crate::engine::time::Span;
+use crate::units::time::Span;
 use crate::statistics::special::{normal_cdf, normal_quantile};
 
 crate::table! {

@@ -7,7 +7,7 @@ use std::fmt;
 use super::DelayDistribution;
 use crate::config::{TableReader, required};
 use crate::engine::rng::Random;
-use crate::engine::time::Span;
+use crate::units::time::Span;
 
 crate::table! {
     /// All durations between two limits are equally likely.

@@ -11,7 +11,7 @@ use rand_distr::{Distribution, Exp1};
 use super::{DelayDistribution, capped_share};
 use crate::config::required;
 use crate::engine::rng::Random;
-use crate::engine::time::Span;
+use crate::units::time::Span;
 use crate::statistics::special::regularised_gamma;
 
 crate::table! {

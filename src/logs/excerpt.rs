@@ -3,7 +3,7 @@
 use super::measurements::{duration, replay};
 use super::timestamp::DAY;
 use super::{Log, LogEvent, Measurements, Ping, Position, Timestamp};
-use crate::numbers::sort_by_number;
+use crate::units::numbers::sort_by_number;
 
 /// How many events are replayed: the worst ones.
 const MAX_EVENTS: usize = 300;

@@ -5,7 +5,7 @@
 
 use super::{LoggedPause, PauseLog, Position, Timestamp, after, leading_duration, leading_number, sorted};
 use crate::config::printable;
-use crate::numbers::sort_by_number;
+use crate::units::numbers::sort_by_number;
 
 /// The time between two pauses, if the log has no times at all.
 const ASSUMED_GAP_SECONDS: f64 = 10.0;

@@ -2,8 +2,8 @@
 
 use super::{Log, LogEvent, Position, file_error, jvm, prometheus};
 use crate::config::FileError;
-use crate::faults::ReplayKind;
-use crate::numbers::{short_duration, sort_by_number};
+use crate::logs::ReplayKind;
+use crate::units::numbers::{short_duration, sort_by_number};
 
 /// At least one pause.
 pub type PauseLog = Log<LoggedPause>;

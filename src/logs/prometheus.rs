@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::{Log, LoggedPause, PauseLog, Ping, PingLog, Position, Timestamp, file_error, median, sorted};
 use crate::config::{FileError, printable};
-use crate::numbers::{counted, short_duration, sort_by_number};
+use crate::units::numbers::{counted, short_duration, sort_by_number};
 
 /// Labels that distinguish the series of one machine.
 const DETAIL_LABELS: [&str; 6] = ["__name__", "phase", "action", "cause", "gc", "quantile"];

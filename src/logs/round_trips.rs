@@ -2,8 +2,8 @@
 
 use super::{Log, LogEvent, Position, file_error, median, ping, prometheus, sorted};
 use crate::config::FileError;
-use crate::faults::ReplayKind;
-use crate::numbers::{counted, short_duration};
+use crate::logs::ReplayKind;
+use crate::units::numbers::{counted, short_duration};
 
 /// A reply is slow if it takes this much longer than the median.
 const SLOW_SECONDS: f64 = 0.05;

@@ -1,8 +1,8 @@
 //! How a metric is computed from the records of runs, and its interval.
 
 use crate::engine::outcome::run_outcome::CrashRecord;
-use crate::engine::time::{Span, Time};
 use crate::statistics::{self, Estimate, Interval, PooledSamples};
+use crate::units::time::{Span, Time};
 
 use super::{DETECTION, RunRecord};
 

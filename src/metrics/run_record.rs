@@ -5,7 +5,7 @@ use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::run_outcome::{Cause, CrashOutcome, Leadership, Outcome};
 use crate::engine::receive_queue::WaitTimes;
 use crate::engine::simulation::RunResult;
-use crate::engine::time::Span;
+use crate::units::time::Span;
 
 /// The results of one run.
 #[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]

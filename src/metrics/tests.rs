@@ -8,8 +8,8 @@ use crate::engine::digest::Digest;
 use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::run_outcome::{CrashRecord, Leadership, Outcome};
 use crate::engine::receive_queue::WaitTimes;
-use crate::engine::time::{Span, Time};
 use crate::statistics::Interval;
+use crate::units::time::{Span, Time};
 
 const SECOND: u128 = Span::SECOND.nanos() as u128;
 

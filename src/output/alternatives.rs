@@ -7,9 +7,9 @@ use super::Summary;
 use super::charts::{differ, number_axis, plotted_value, time_axis};
 use super::pareto::pareto_front;
 use super::setup::{list_text, range_text};
-use crate::numbers::{byte_rate, counted, how_often, short_duration, short_number, sort_by_number};
 use crate::report::chart::NumberAxis;
 use crate::statistics::Estimate;
+use crate::units::numbers::{byte_rate, counted, how_often, short_duration, short_number, sort_by_number};
 
 /// The measures that are shown of each alternative.
 const MEASURES: [&str; 12] = [

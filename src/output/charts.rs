@@ -1,8 +1,8 @@
 //! Shared parts of all report pages: axes, and estimates as text or as error bars.
 
-use crate::numbers::round_to_two_digits;
 use crate::report::chart::{AxisUnit, ErrorBar, NumberAxis};
 use crate::statistics::{Estimate, Interval};
+use crate::units::numbers::round_to_two_digits;
 
 /// An axis of numbers.
 pub(in crate::output) fn number_axis(label: impl Into<String>) -> NumberAxis {

@@ -1,10 +1,10 @@
 //! What conditions and changed parameters mean for a cluster. Short runs contain too few rare faults to show it.
 
-use crate::numbers::{how_often_at_most, short_duration};
 use crate::report::{Block, ReportTable};
 use crate::scenario::Scenario;
 use crate::theory::{PredictedValue, Prediction};
 use crate::tuning::false_positives_per_day;
+use crate::units::numbers::{how_often_at_most, short_duration};
 
 /// What the logs contain, and what they cannot show.
 pub fn conditions_notes(scenario: &Scenario) -> impl Iterator<Item = Block> {

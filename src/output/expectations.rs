@@ -1,11 +1,11 @@
 //! Checks the expectations of a scenario, using the less favourable end of each 95 % interval.
 
-use super::numbers::{format_number, format_seconds};
 use super::summary::Summary;
 use crate::metrics;
 use crate::metrics::{CrashDuration, DetectedBy, Metric, MetricFormula, Statistic};
 use crate::scenario::Expectation;
 use crate::statistics::{Estimate, Interval, observations_to_bound};
+use crate::units::numbers::{format_number, format_seconds};
 
 /// The result of checking an expectation.
 #[derive(Clone, Debug, PartialEq)]

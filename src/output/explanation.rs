@@ -3,7 +3,6 @@
 use serde::Serialize;
 
 use super::charts::interval_text;
-use super::numbers::{counted, format_number, format_seconds};
 use super::predicted_detection;
 use super::setup::{cluster_text, conditions_text};
 use super::summary::Summary;
@@ -15,6 +14,7 @@ use crate::scenario::Scenario;
 use crate::statistics::special::student_quantile;
 use crate::statistics::{self, Estimate, Interval};
 use crate::theory::{ClaimTopic, Measure, PredictedValue, TheoryClaim, ValueUnit, theory_claims};
+use crate::units::numbers::{counted, format_number, format_seconds};
 
 /// The claims of theory about a scenario and, if it was simulated, the measured values.
 pub struct Explanation<'a> {

@@ -1,11 +1,11 @@
 //! A table of what theory predicts for several scenarios.
 
-use super::numbers::{format_number, format_seconds, format_seconds_in_one_unit, precise_number};
-use crate::engine::time::Span;
 use crate::metrics::DetectedBy;
 use crate::report::ReportTable;
 use crate::scenario::Scenario;
 use crate::theory::{PredictedValue, Prediction, timeout_range};
+use crate::units::numbers::{format_number, format_seconds, format_seconds_in_one_unit, precise_number};
+use crate::units::time::Span;
 
 /// What theory predicts for a scenario, and its main parameters.
 pub struct SystemPrediction {

@@ -2,12 +2,12 @@
 
 use crate::detectors::DetectorKind;
 use crate::engine::monitoring::CheckSchedule;
-use crate::engine::time::Span;
-use crate::numbers::{counted, format_number, format_seconds, short_duration};
 use crate::report::{Block, Section};
 use crate::runner::Experiment;
 use crate::scenario::Scenario;
 use crate::topologies::DetectionModel;
+use crate::units::numbers::{counted, format_number, format_seconds, short_duration};
+use crate::units::time::Span;
 
 /// Who sends what to whom, and when a node is declared dead.
 pub(super) fn cluster_text(scenario: &Scenario) -> String {

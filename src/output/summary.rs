@@ -2,13 +2,13 @@
 
 use std::io;
 
-use super::numbers::precise_number;
 use crate::engine::digest::Digest;
 use crate::metrics::{METRICS, RunRecord, find_estimate, summarise};
 use crate::report::{DataTable, DataWriter};
 use crate::scenario::Scenario;
 use crate::statistics::{Estimate, Interval};
 use crate::theory::wrong_opinions_per_pair_day;
+use crate::units::numbers::precise_number;
 
 /// The estimates of all measures of a scenario.
 pub struct Summary {

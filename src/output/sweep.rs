@@ -6,9 +6,9 @@ pub use report::SweepReport;
 
 use super::summary::Summary;
 use crate::metrics::RunRecord;
-use crate::numbers::exact_seconds;
 use crate::report::column_name;
 use crate::scenario::Scenario;
+use crate::units::numbers::exact_seconds;
 
 /// The results of a cell.
 pub struct CellRow {

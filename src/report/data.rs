@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use serde::{Serialize, Serializer};
 use serde_json::value::RawValue;
 
-use crate::numbers::precise_number;
+use crate::units::numbers::precise_number;
 
 /// A table for other programs.
 #[derive(Clone, Debug, Default)]

@@ -7,7 +7,7 @@ use serde_json::Serializer;
 use serde_json::ser::Formatter;
 
 use super::chart::Drawing;
-use crate::numbers;
+use crate::units::numbers;
 
 /// Formats a drawing as JSON.
 pub(super) fn drawing_json(drawing: &Drawing) -> String {

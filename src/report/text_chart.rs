@@ -3,7 +3,7 @@
 use super::ReportTable;
 use super::chart::{CategoryAxis, Chart, Curve, Drawing, HeatmapCell, Lane, NodeCondition, StackedBar};
 use super::text::{WIDTH, push_wrapped};
-use crate::numbers::{short_duration, short_number};
+use crate::units::numbers::{short_duration, short_number};
 
 /// Bars from empty to full.
 const BARS: [char; 9] = [' ', '▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];

@@ -9,12 +9,12 @@ use super::ScenarioRunner;
 use crate::engine::network::Transport;
 use crate::engine::outcome::Scorer;
 use crate::engine::outcome::run_outcome::CrashRecord;
-use crate::engine::time::Span;
 use crate::engine::traits::Latency;
 use crate::faults::FaultConfig;
 use crate::latencies::LatencyDistribution;
 use crate::metrics::RunRecord;
 use crate::scenario::{NetworkConfig, Scenario};
+use crate::units::time::Span;
 pub(super) use detector::DetectorCost;
 
 /// The estimated cost of the runs of a scenario.

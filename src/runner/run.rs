@@ -8,12 +8,13 @@ use crate::engine::rng::RandomStreams;
 use crate::engine::simulation::{
     DetectionSettings, Footprint, Run, RunControl, RunResult, footprint, simulate,
 };
-use crate::engine::time::{Span, Time};
 use crate::engine::traits::Topology;
-use crate::faults::{ReplayKind, plan_all};
+use crate::faults::plan_all;
+use crate::logs::ReplayKind;
 use crate::metrics::{PossibleEvents, RunRecord};
 use crate::scenario::Scenario;
 use crate::topologies::TopologyVisitor;
+use crate::units::time::{Span, Time};
 
 /// A scenario, ready to be simulated any number of times.
 #[derive(Clone, Copy)]

@@ -6,8 +6,8 @@ use crate::config::{
     FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, closest_match, optional, printable,
     required,
 };
-use crate::engine::time::Span;
 use crate::metrics;
+use crate::units::time::Span;
 
 crate::table! {
     /// A goal: a measure must stay below or above a limit. The unfavourable end of its 95 % interval counts.

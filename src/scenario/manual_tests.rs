@@ -119,7 +119,7 @@ fn the_tables_of_the_manual_are_up_to_date() {
 mod a_new_key_needs_only_its_declaration {
     use super::{Anchors, rows};
     use crate::config::{Diagnostics, Document, Table, default, read_table, required, schema};
-    use crate::engine::time::Span;
+    use crate::units::time::Span;
 
     crate::table! {
         /// A detector.

@@ -17,8 +17,8 @@ use crate::config::{
     self, Diagnostics, Document, Keyword, SourceLocation, Table, TableReader, Value, ValueKind,
     closest_match, optional, parse_path, printable, read_document, required,
 };
-use crate::engine::time::Span;
-use crate::numbers::precise_number;
+use crate::units::numbers::precise_number;
+use crate::units::time::Span;
 
 crate::table! {
     /// A setting of a real system.

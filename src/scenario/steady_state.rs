@@ -2,10 +2,10 @@
 
 use super::Scenario;
 use crate::detectors::{HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats};
-use crate::engine::time::Span;
 use crate::engine::traits::Latency;
 use crate::faults::FaultConfig;
 use crate::topologies::DetectionModel;
+use crate::units::time::Span;
 
 impl Scenario {
     /// Interval, delay and loss of heartbeats without faults, on links with the default properties. For probes, delay and

@@ -2,7 +2,7 @@
 
 use super::{Scenario, VerdictConfig};
 use crate::detectors::DetectorConfig;
-use crate::engine::time::Span;
+use crate::units::time::Span;
 
 impl Scenario {
     /// A text that is equal for two scenarios if and only if they have the same traffic. `None` if the traffic depends on

@@ -6,9 +6,9 @@ use super::Scenario;
 use crate::detectors::SilenceStart;
 use crate::engine::cluster::{NodeId, NodeRole};
 use crate::engine::monitoring::{AtDeadline, PauseGuard};
-use crate::engine::time::Span;
 use crate::engine::traits::Latency;
 use crate::faults::FaultConfig;
+use crate::units::time::Span;
 
 impl Scenario {
     /// Warnings about settings that are valid but probably not intended.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::cases::NamedCase;
 use crate::config::{SourceLocation, Value, ValueKind, kind_first};
-use crate::engine::time::Span;
+use crate::units::time::Span;
 
 /// A path in the scenario and its values.
 #[derive(Clone, Debug)]

@@ -5,7 +5,7 @@
 
 use super::Sweep;
 use crate::config::{ValueKind, printable};
-use crate::engine::time::Span;
+use crate::units::time::Span;
 
 /// An error message, and what to write instead.
 pub(super) type RangeError = (String, String);

@@ -221,8 +221,8 @@ fn only_detector_and_verdict_settings_keep_the_traffic() {
 #[test]
 fn a_sweep_is_rejected_where_a_single_scenario_is_needed() {
     for (sweep, words) in [
-        ("[sweep]\nseed = '1..12'", "a.toml:4:2: this file is a sweep of 12 scenarios"),
-        ("sweep = 3", "a.toml:4:1: this file is a sweep of many scenarios"),
+        ("[sweep]\nseed = '1..12'", "a.toml:4:2: this file is a sweep, but a single scenario is needed"),
+        ("sweep = 3", "a.toml:4:1: this file is a sweep, but a single scenario is needed"),
         ("[[sweep]]\nseed = []", "a sweep of many scenarios"),
     ] {
         let document = Document::parse("a.toml", &format!("{SMALL}{sweep}")).expect("TOML");

@@ -2,8 +2,8 @@
 
 use super::claim::{ClaimTopic, PredictedValue, TheoryClaim, ValueUnit};
 use crate::engine::traits::Capacity;
-use crate::numbers::{format_number, format_seconds};
 use crate::scenario::Scenario;
+use crate::units::numbers::{format_number, format_seconds};
 
 /// Claims about the busiest observer. Empty if messages take no time.
 pub(super) fn capacity_claims(scenario: &Scenario) -> Vec<TheoryClaim> {

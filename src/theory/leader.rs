@@ -4,9 +4,9 @@ use super::claim::{PredictedValue, TheoryClaim};
 use super::detection::claims_without_values;
 use super::latency_range;
 use super::sum::Sum;
-use crate::engine::time::Span;
 use crate::metrics::DetectedBy;
 use crate::scenario::Scenario;
+use crate::units::time::Span;
 
 /// Claims for elections after a random timeout. The follower with the shortest timeout detects the crash first.
 pub(super) fn detection_claims(

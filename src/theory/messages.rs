@@ -2,9 +2,9 @@
 
 use super::claim::{ClaimTopic, Measure, PredictedValue, TheoryClaim, ValueUnit};
 use super::heartbeat_gap::HeartbeatGap;
-use crate::numbers::{format_number, format_seconds};
 use crate::scenario::Scenario;
 use crate::topologies::{EventTraffic, Initiator, IntervalMode, TrafficPattern};
+use crate::units::numbers::{format_number, format_seconds};
 
 /// The claim about messages per second. `up_share` is the mean share of members that are up.
 pub(super) fn messages_per_second(scenario: &Scenario, up_share: f64) -> TheoryClaim {

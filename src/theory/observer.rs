@@ -7,11 +7,11 @@ use super::{latency_range, may_restart_within};
 use crate::detectors::DetectorKind;
 use crate::engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
 use crate::engine::network::Transport;
-use crate::engine::time::Span;
 use crate::engine::traits::Latency;
 use crate::faults::FaultConfig;
 use crate::scenario::Scenario;
 use crate::topologies::Phase;
+use crate::units::time::Span;
 
 /// The parts of the detection time of one observer, in seconds:
 ///

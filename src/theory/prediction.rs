@@ -4,10 +4,10 @@ use super::claim::{Measure, PredictedValue};
 use super::detection::detection_claims;
 use super::messages::messages_per_second;
 use super::observer::Observer;
-use crate::engine::time::Span;
 use crate::metrics::DetectedBy;
 use crate::scenario::Scenario;
 use crate::topologies::DetectionModel;
+use crate::units::time::Span;
 
 /// The detection time and the traffic of a scenario.
 #[derive(Clone, Debug, PartialEq)]

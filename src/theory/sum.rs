@@ -1,6 +1,6 @@
 //! A sum that can be printed as a formula, in words and in numbers.
 
-use crate::numbers::format_seconds;
+use crate::units::numbers::format_seconds;
 
 /// A sum of durations in seconds. Terms that are zero are left out.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -5,10 +5,10 @@ use super::detection::claims_without_values;
 use super::sum::Sum;
 use super::{latency_range, may_restart_within};
 use crate::engine::network::Transport;
-use crate::engine::time::Span;
 use crate::faults::FaultConfig;
 use crate::metrics::DetectedBy;
 use crate::scenario::Scenario;
+use crate::units::time::Span;
 
 /// The members that each member probes.
 #[derive(Clone, Copy, Debug)]

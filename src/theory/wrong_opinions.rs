@@ -9,12 +9,12 @@ use crate::detectors::DetectorKind;
 use crate::detectors::misses::Misses;
 use crate::engine::monitoring::HeartbeatTimestamp;
 use crate::engine::network::BurstLoss;
-use crate::engine::time::Span;
 use crate::engine::traits::Latency;
 use crate::metrics::RunRecord;
-use crate::numbers::{format_number, format_seconds};
 use crate::scenario::Scenario;
 use crate::topologies::DetectionModel;
+use crate::units::numbers::{format_number, format_seconds};
+use crate::units::time::Span;
 
 const SECONDS_PER_DAY: f64 = 86_400.0;
 

@@ -20,7 +20,7 @@ use super::{
 use crate::config::{TableReader, default, keys_of, optional};
 use crate::engine::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::exchange::{ClusterView, Exchange};
-use crate::engine::time::{Span, Time};
+use crate::units::time::{Span, Time};
 use crate::engine::traits::{
     Authority, Capacity, Context, ObserverGroup, Opinion, PayloadId, Properties, Topology, Watches,
 };

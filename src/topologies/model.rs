@@ -3,7 +3,7 @@
 
 use super::HeartbeatSchedule;
 use crate::engine::cluster::Cluster;
-use crate::engine::time::Span;
+use crate::units::time::Span;
 
 /// A topology whose cost and detection time can be predicted.
 pub trait Predictable {

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::engine::cluster::{Cluster, NodeId};
 use crate::engine::exchange::{ClusterView, Exchange};
-use crate::engine::time::Time;
+use crate::units::time::Time;
 use crate::engine::traits::{Context, Properties, Topology, Watches};
 
 crate::table! {

@@ -17,7 +17,7 @@ use crate::config::{
 use crate::engine::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::exchange::{ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning};
 use crate::engine::rng::RandomPurpose;
-use crate::engine::time::{Span, Time};
+use crate::units::time::{Span, Time};
 use crate::engine::traits::{Context, Opinion, Properties, Topology, Watches};
 
 crate::table! {

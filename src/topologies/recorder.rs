@@ -4,8 +4,8 @@ use std::fmt::Debug;
 
 use crate::engine::cluster::{Cluster, NodeId};
 use crate::engine::rng::{Random, RandomPurpose, RandomStreams};
-use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Context, ElectionRole, MissedTimers, PayloadId, SuspicionReason, Topology};
+use crate::units::time::{Span, Time};
 
 /// A context that records each action as a line of text.
 pub(super) struct Recorder<I = ()> {

@@ -2,14 +2,15 @@
 
 use super::goals::Bounds;
 use crate::engine::network::Transport;
-use crate::engine::time::Span;
 use crate::engine::traits::Latency;
-use crate::faults::replay::{Replay, ReplayEvent, ReplayKind};
+use crate::faults::replay::{Replay, ReplayEvent};
 use crate::faults::{FaultConfig, StartTimes};
 use crate::latencies::LatencyDistribution;
-use crate::numbers::{percent, short_duration, sort_by_number};
+use crate::logs::ReplayKind;
 use crate::scenario::{DeliveryConfig, Scenario};
 use crate::statistics;
+use crate::units::numbers::{percent, short_duration, sort_by_number};
+use crate::units::time::Span;
 
 /// An event is rare if its log has at most this many that are about as long, or longer.
 const MAX_RARE_EVENTS: usize = 3;

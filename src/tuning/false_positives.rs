@@ -6,9 +6,9 @@ use super::goals::Bounds;
 use super::replay::rate_of_series;
 use super::watch::Watch;
 use crate::engine::network::Transport;
-use crate::numbers::sort_by_number;
 use crate::scenario::Scenario;
 use crate::topologies::{DetectionModel, IntervalMode, Phase, TopologyConfig};
+use crate::units::numbers::sort_by_number;
 
 /// The 95 % interval of the rate of an event that occurred once, relative to the observed rate.
 const ONCE: Bounds = Bounds { low: 0.0253, value: 1.0, high: 5.572 };

@@ -3,9 +3,9 @@
 use std::fmt;
 
 use crate::config::{closest_match, printable};
-use crate::engine::time::Span;
 use crate::metrics::{DetectedBy, Statistic};
 use crate::statistics::Estimate;
+use crate::units::time::Span;
 
 /// Both goals. Either can be missing.
 #[derive(Clone, Copy, Debug)]

@@ -10,10 +10,10 @@ use crate::engine::cluster::NodeId;
 use crate::engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
 use crate::engine::outcome::run_outcome::{Cause, Outcome, WrongOpinion};
 use crate::engine::simulation::RunControl;
-use crate::engine::time::Span;
 use crate::logs::{Excerpt, Measurements};
 use crate::runner::{RunCost, RunnerError, ScenarioRunner};
 use crate::scenario::{Scenario, use_conditions_file};
+use crate::units::time::Span;
 
 /// How far the time of an alarm may be from the moment at which the node was declared dead.
 pub const ALARM_MARGIN_SECONDS: f64 = 300.0;

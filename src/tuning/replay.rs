@@ -1,7 +1,8 @@
 //! Replays a log in time. Events that belong together, as on a flapping link, coincide far more often than by chance.
 
 use super::watch::Watch;
-use crate::faults::replay::{Replay, ReplayEvent, ReplayKind};
+use crate::faults::replay::{Replay, ReplayEvent};
+use crate::logs::ReplayKind;
 
 /// The heartbeats are replayed in this many phases.
 const PHASES: f64 = 32.0;

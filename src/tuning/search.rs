@@ -12,11 +12,11 @@ use super::goals::{Bounds, DetectionGoal, FalsePositivesGoal, Goals};
 use super::settings::{Setting, Settings};
 use super::watch::Watch;
 use crate::detectors::rounded_up;
-use crate::engine::time::Span;
 use crate::metrics::{RunRecord, find_estimate, summarise};
 use crate::runner::RunnerError;
 use crate::scenario::{ParameterRole, Scenario, use_conditions};
 use crate::statistics;
+use crate::units::time::Span;
 
 /// The result of a search.
 pub struct Tuning {

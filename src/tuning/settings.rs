@@ -2,10 +2,10 @@
 
 use crate::config::{Document, InputFiles, printable};
 use crate::detectors::{TimeoutKey, in_one_unit};
-use crate::engine::time::Span;
-use crate::numbers::precise_number;
 use crate::scenario::{ParameterRole, Scenario};
 use crate::topologies::DetectionModel;
+use crate::units::numbers::precise_number;
+use crate::units::time::Span;
 
 /// A scenario with all its possible intervals and timeouts.
 pub struct Settings {

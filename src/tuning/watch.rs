@@ -9,10 +9,10 @@ use std::ops::{Add, Mul};
 use super::disturbances::{Disturbances, Source};
 use crate::detectors::DetectorKind;
 use crate::engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
-use crate::engine::time::Span;
 use crate::engine::traits::MissedTimers;
 use crate::scenario::Scenario;
 use crate::topologies::{DetectionModel, IntervalMode, WaitsFor};
+use crate::units::time::Span;
 
 /// Real timers are not exact. A heartbeat counts only if it is due this share of the interval before the deadline.
 const TIMER_ERROR: f64 = 0.01;

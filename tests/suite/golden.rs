@@ -1,4 +1,4 @@
-//! The result of each built-in scenario is stored in `tests/golden/`. Any changed digit makes a test fail.
+//! The result of each built-in scenario is stored in `tests/data/golden/`. Any changed digit makes a test fail.
 //!
 //! If a change is intended, run `HBSIM_REWRITE_GOLDEN=1 cargo test --release` and read the diff.
 
@@ -97,7 +97,7 @@ fn built_in_scenarios_give_the_stored_results_and_reports_of_80_columns() {
         for line in output.stdout.lines() {
             assert!(line.chars().count() <= 80, "{name}: {} columns\n{line}", line.chars().count());
         }
-        let stored = project().join(format!("tests/golden/{name}.csv"));
+        let stored = project().join(format!("tests/data/golden/{name}.csv"));
         differences.extend(difference(&stored, &stored_lines(&results)));
     }
     must_all_agree(&differences);
@@ -133,7 +133,10 @@ fn stored_lines(results: &Path) -> String {
 #[test]
 fn each_stored_result_belongs_to_a_scenario() {
     let names = scenarios();
-    for stored in files_in(&project().join("tests/golden"), "csv", "") {
-        assert!(names.contains(&stored), "there is no scenario for tests/golden/{stored}.csv: delete it");
+    for stored in files_in(&project().join("tests/data/golden"), "csv", "") {
+        assert!(
+            names.contains(&stored),
+            "there is no scenario for tests/data/golden/{stored}.csv: delete it"
+        );
     }
 }

@@ -8,12 +8,12 @@ mod command_line;
 mod contributing;
 mod csv_table;
 mod determinism;
+#[cfg(unix)]
+mod documents;
 mod fast_path;
 mod golden;
 mod known_answers;
 mod measures;
-#[cfg(unix)]
-mod pages;
 mod program;
 mod recommendations;
 mod reports;

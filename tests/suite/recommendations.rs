@@ -7,10 +7,10 @@ use std::path::Path;
 
 use hbsim::Simulation;
 use hbsim::config::Document;
-use hbsim::engine::time::Span;
-use hbsim::numbers::{round_to_two_digits, short_number};
 use hbsim::scenario::{Scenario, built_in, use_conditions_file};
 use hbsim::tuning::Bounds;
+use hbsim::units::numbers::{round_to_two_digits, short_number};
+use hbsim::units::time::Span;
 use serde_json::Value;
 
 use crate::program::{hbsim, hbsim_with_input, project};

@@ -236,13 +236,13 @@ fn shared_traffic_gives_the_same_results_for_the_built_in_and_rich_scenarios() {
             groups.push((built_in.name.to_owned(), scenarios));
         }
     }
-    let rich = project().join("tests/rich");
-    for entry in fs::read_dir(&rich).expect("the folder can be read") {
+    let all_keys = project().join("tests/data/all-keys");
+    for entry in fs::read_dir(&all_keys).expect("the folder can be read") {
         let path = entry.expect("the folder can be read").path();
         if path.extension().is_some_and(|extension| extension == "toml") {
             let text = fs::read_to_string(&path).expect("the scenario can be read");
             let name = path.to_string_lossy().into_owned();
-            groups.push((name.clone(), with_each_detector(&name, &text, || rich.as_path(), &[])));
+            groups.push((name.clone(), with_each_detector(&name, &text, || all_keys.as_path(), &[])));
         }
     }
     let mut by_topology: BTreeMap<&str, Totals> = BTreeMap::new();

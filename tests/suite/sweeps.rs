@@ -9,7 +9,7 @@ use hbsim::sweep::Sweep;
 
 use crate::program::{hbsim, hbsim_ok, project, shows};
 
-/// The files in `tests/sweeps`, with the number of combinations before and after the condition `where`.
+/// The files in `tests/data/sweeps`, with the number of combinations before and after the condition `where`.
 const SWEEPS: [(&str, u64, usize); 4] = [
     ("all-ways-to-write", 72, 48),
     ("cases", 14, 12),
@@ -18,7 +18,8 @@ const SWEEPS: [(&str, u64, usize); 4] = [
 ];
 
 fn read_sweep(name: &str) -> (Document, Sweep) {
-    let text = fs::read_to_string(project().join(format!("tests/sweeps/{name}.toml"))).expect("the sweep");
+    let text =
+        fs::read_to_string(project().join(format!("tests/data/sweeps/{name}.toml"))).expect("the sweep");
     let mut document = Document::parse(name, &text).expect("TOML");
     let sweep = Sweep::extract(&mut document, &[], &[]).unwrap_or_else(|error| panic!("{error}"));
     (document, sweep)
@@ -26,7 +27,7 @@ fn read_sweep(name: &str) -> (Document, Sweep) {
 
 #[test]
 fn each_combination_is_a_valid_scenario_with_its_own_label() {
-    let files = fs::read_dir(project().join("tests/sweeps")).expect("the folder can be read");
+    let files = fs::read_dir(project().join("tests/data/sweeps")).expect("the folder can be read");
     assert_eq!(files.count(), SWEEPS.len(), "SWEEPS contains all files");
     for (name, all, selected) in SWEEPS {
         let (document, sweep) = read_sweep(name);
@@ -72,14 +73,14 @@ fn a_sweep_has_a_column_for_each_key() {
 
 #[test]
 fn commands_for_one_scenario_reject_a_sweep() {
-    let file = "tests/sweeps/faults.toml";
+    let file = "tests/data/sweeps/faults.toml";
     for arguments in [&["run"][..], &["why"], &["explain"], &["check"], &["compare"], &["show", "--resolved"]]
     {
         let output = hbsim(&[arguments, &[file]].concat());
         assert_eq!((output.code, output.stdout.as_str()), (Some(2), ""), "{arguments:?}: {}", output.stderr);
         for words in [
-            "faults.toml:10:2: this file is a sweep of 36 scenarios",
-            "use hbsim sweep tests/sweeps/faults.toml",
+            "faults.toml:10:2: this file is a sweep, but a single scenario is needed",
+            "use hbsim sweep tests/data/sweeps/faults.toml",
         ] {
             assert!(shows(&output.stderr, words), "{arguments:?}: {}", output.stderr);
         }

@@ -1,7 +1,7 @@
 //! The detection times of the presets in `scenarios/systems/`, compared with what the rules of each system
 //! imply.
 //!
-//! The figures are in `tests/known-answers/systems-*.csv`. `HBSIM_REWRITE_GOLDEN=1` writes these files again.
+//! The figures are in `tests/data/known-answers/systems-*.csv`. `HBSIM_REWRITE_GOLDEN=1` writes these files again.
 
 use std::fmt::Write as _;
 use std::fs;
@@ -9,11 +9,11 @@ use std::fs;
 use hbsim::config::Document;
 use hbsim::engine::outcome::run_outcome::CrashRecord;
 use hbsim::engine::simulation::RunControl;
-use hbsim::engine::time::Span;
 use hbsim::runner::ScenarioRunner;
 use hbsim::scenario::Scenario;
 use hbsim::scenario::built_in;
 use hbsim::theory::{PredictedValue, Prediction};
+use hbsim::units::time::Span;
 
 use crate::golden;
 use crate::program::project;
@@ -270,7 +270,7 @@ fn compare(table: &str, rows: &[Row]) {
         lines += &line;
     }
     assert!(wrong.is_empty(), "{wrong}");
-    let path = project().join(format!("tests/known-answers/systems-{table}.csv"));
+    let path = project().join(format!("tests/data/known-answers/systems-{table}.csv"));
     golden::must_all_agree(golden::difference(&path, &lines).as_slice());
 }
 

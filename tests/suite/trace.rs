@@ -9,7 +9,7 @@ use crate::golden::{difference, must_all_agree};
 use crate::program::{hbsim, hbsim_ok, project, scratch, utf8};
 
 /// A small scenario whose region names contain special characters.
-const TINY: &str = "tests/trace/tiny.toml";
+const TINY: &str = "tests/data/trace/tiny.toml";
 
 /// Runs `hbsim trace`, which must print no notes.
 fn trace(arguments: &[&str]) -> String {
@@ -24,7 +24,7 @@ fn parse_lines(text: &str) -> Vec<Value> {
 
 #[test]
 fn traces_are_as_stored_in_tests_trace() {
-    let stored = |name: &str| project().join("tests/trace").join(name);
+    let stored = |name: &str| project().join("tests/data/trace").join(name);
     let json = trace(&[TINY]);
     // One event per line makes the differences readable.
     let perfetto = trace(&[TINY, "--format", "perfetto"]).replace("},{\"ph\"", "},\n{\"ph\"");
@@ -36,7 +36,7 @@ fn traces_are_as_stored_in_tests_trace() {
 #[test]
 fn a_trace_contains_all_messages_and_wrong_opinions_of_the_run() {
     for name in ["all-that-goes-wrong", "everybody-pauses", "tcp-by-default", "gossip-both-ways", "probing"] {
-        let scenario = format!("tests/rich/{name}.toml");
+        let scenario = format!("tests/data/all-keys/{name}.toml");
         let options = ["--set", "warmup=0s", "--replications", "1", "-q"];
         let events = parse_lines(&trace(&[&[&scenario[..], "--most", "10000000"][..], &options].concat()));
         let count = |steps: &[&str]| {

@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::value::FormulaValue;
 use super::{FUNCTIONS, FormulaError};
 use crate::config::printable;
-use crate::engine::time::Span;
+use crate::units::time::Span;
 
 /// A token of a condition.
 #[derive(Clone, Debug, PartialEq)]

@@ -1,7 +1,7 @@
 //! The values in a condition: numbers, durations, texts and booleans.
 
 use crate::config::{ValueKind, printable};
-use crate::engine::time::Span;
+use crate::units::time::Span;
 
 /// A value in a condition.
 #[derive(Clone, Debug, PartialEq)]

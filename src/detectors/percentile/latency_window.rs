@@ -5,7 +5,7 @@
 
 use std::collections::VecDeque;
 
-use crate::engine::time::{Span, Time};
+use crate::units::time::{Span, Time};
 
 /// Latencies in nanoseconds, with the arrival time of each message.
 #[derive(Clone, Debug, Default)]

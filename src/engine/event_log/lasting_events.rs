@@ -7,7 +7,7 @@ use crate::engine::cluster::{NodeId, Pair};
 use crate::engine::fault_effect::{FaultEffect, PauseScope};
 use crate::engine::opinion::Opinion;
 use crate::engine::outcome::ElectionRole;
-use crate::engine::time::Time;
+use crate::units::time::Time;
 
 /// What an event changes for a while. The first variants end when the node crashes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

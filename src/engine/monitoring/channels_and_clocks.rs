@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use super::{AtDeadline, FailureDetector, IndexPair, MonitoringPolicy};
 use crate::engine::network::Network;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival, Opinion};
+use crate::units::time::{Span, Time};
 
 /// The state of all special cases. Most runs need none of them.
 pub(super) struct ChannelsAndClocks<M> {
@@ -322,7 +322,7 @@ mod tests {
     use crate::detectors::timeout::Timeout;
     use crate::engine::monitoring::{CheckSchedule, DeclarationPolicy, HeartbeatTimestamp};
     use crate::engine::rng::{RandomPurpose, RandomStreams};
-    use crate::engine::time::Span;
+    use crate::units::time::Span;
 
     const OBSERVER: NodeIndex = NodeIndex(1);
 

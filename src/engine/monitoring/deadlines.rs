@@ -4,8 +4,8 @@ use super::{CheckSchedule, FailureDetector, IndexPair, Notification, WatchedSubj
 use crate::engine::cluster::Pair;
 use crate::engine::event_log::{Event, OpinionChange, Silence};
 use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Detector, Opinion};
+use crate::units::time::{Span, Time};
 
 impl<D: Detector> FailureDetector<D> {
     /// Runs a check that was scheduled for now. Returns the time of the next one.

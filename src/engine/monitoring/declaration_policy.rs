@@ -5,8 +5,8 @@ use serde::{Serialize, Serializer};
 use crate::config::{
     FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional, required,
 };
-use crate::engine::frequency::Frequency;
-use crate::engine::time::Span;
+use crate::units::frequency::Frequency;
+use crate::units::time::Span;
 
 crate::table! {
     /// When a suspected node is declared dead, and when it is trusted again.

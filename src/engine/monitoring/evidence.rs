@@ -5,8 +5,8 @@ use super::{DropReason, FailureDetector, IndexPair};
 use crate::engine::cluster::Pair;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
 use crate::engine::outcome::SilenceEvidence;
-use crate::engine::time::Time;
 use crate::engine::traits::{Detector, SuspicionReason};
+use crate::units::time::Time;
 
 impl<D: Detector> FailureDetector<D> {
     /// The topology's protocol declares a subject dead, instead of the detector.

@@ -3,7 +3,7 @@
 use super::IndexPair;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::outcome::run_outcome::MissingCounts;
-use crate::engine::time::Time;
+use crate::units::time::Time;
 
 /// Why a message did not arrive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::DeclarationPolicy;
-use crate::engine::time::{Span, Time};
+use crate::units::time::{Span, Time};
 
 /// When an observer checks its deadlines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

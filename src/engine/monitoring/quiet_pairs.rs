@@ -2,8 +2,8 @@
 
 use super::{FailureDetector, IndexPair};
 use crate::engine::node_order::NodeOrder;
-use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival, Opinion};
+use crate::units::time::{Span, Time};
 
 /// A pair and its slot, which is the same for all detectors.
 #[derive(Clone, Copy)]

@@ -11,8 +11,8 @@ use super::{DeclarationLimit, FailureDetector, IndexPair, Notification};
 use crate::engine::cluster::{NodeId, Pair};
 use crate::engine::event_log::Event;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::time::Time;
 use crate::engine::traits::Detector;
+use crate::units::time::Time;
 
 /// The queues of all observers.
 pub(super) struct DeclarationQueues {

@@ -3,8 +3,8 @@
 use super::{FailureDetector, IndexPair};
 use crate::engine::event_log::Event;
 use crate::engine::node_order::NodeOrder;
-use crate::engine::time::Time;
 use crate::engine::traits::{Detector, Opinion};
+use crate::units::time::Time;
 
 /// The heartbeats received from a dead subject so far.
 #[derive(Clone, Copy)]

@@ -13,8 +13,8 @@ use row::HistoryRow;
 use super::{FailureDetector, HeartbeatTimestamp, IndexPair, NOT_RECOVERING, Recovery, WatchedSubject};
 use crate::engine::cluster::NodeId;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::time::Time;
 use crate::engine::traits::{Detector, HeartbeatArrival, Opinion};
+use crate::units::time::Time;
 
 /// The tables of all members, by [`NodeIndex`].
 pub(super) struct HeartbeatTables<M> {

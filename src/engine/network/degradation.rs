@@ -5,8 +5,8 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use crate::engine::cluster::NodeId;
-use crate::engine::time::Span;
 use crate::engine::traits::{Degradation, DegradedLinks};
+use crate::units::time::Span;
 
 /// All active degradations.
 #[derive(Default)]

@@ -8,8 +8,8 @@ use super::link_overrides::LinkOverrides;
 use super::{Delivery, Link, LinkModel, MessageKey, Network, Sampler, StableLink, Transport, derived_id};
 use crate::engine::cluster::NodeId;
 use crate::engine::rng::{Bernoulli, RandomPurpose, RandomSource, RandomStreams};
-use crate::engine::time::Time;
 use crate::engine::traits::Degradation;
+use crate::units::time::Time;
 
 /// The network during one run.
 pub struct NetworkState<'a> {

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use crate::engine::cluster::{Cluster, NodeId};
-use crate::engine::time::Time;
 use crate::engine::traits::{BlockedDirection, NetworkPartition};
+use crate::units::time::Time;
 
 /// The active partitions, and those that ended recently.
 #[derive(Default)]

@@ -11,7 +11,7 @@
 
 use super::{Link, derived_id};
 use crate::engine::key_numbers::KeyNumbers;
-use crate::engine::time::Span;
+use crate::units::time::Span;
 
 /// All TCP connections of a run.
 #[derive(Debug, Default)]

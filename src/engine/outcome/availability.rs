@@ -2,7 +2,7 @@
 
 use super::Scorer;
 use crate::engine::cluster::{NodeId, Pair};
-use crate::engine::time::Time;
+use crate::units::time::Time;
 
 /// A split brain: nodes that are up have marked each other down.
 #[derive(Debug, Default)]

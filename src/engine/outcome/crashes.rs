@@ -6,8 +6,8 @@ use super::Scorer;
 use super::dissemination::Dissemination;
 use crate::engine::cluster::{NodeId, Pair};
 use crate::engine::outcome::run_outcome::{CrashRecord, WrongOpinionEnd};
-use crate::engine::time::{Span, Time};
 use crate::engine::traits::Authority;
+use crate::units::time::{Span, Time};
 
 /// The crash of a node that has not restarted.
 ///

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::engine::cluster::NodeId;
 use crate::engine::outcome::run_outcome::Leadership;
-use crate::engine::time::Time;
+use crate::units::time::Time;
 
 /// The role of a node in the election of a leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
@@ -82,7 +82,7 @@ impl Leaders {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::time::Span;
+    use crate::units::time::Span;
 
     #[test]
     fn leaders_and_elections_are_counted_after_the_warm_up() {

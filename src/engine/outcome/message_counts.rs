@@ -2,7 +2,7 @@
 
 use crate::engine::digest::Digest;
 use crate::engine::receive_queue::WaitTimes;
-use crate::engine::time::Time;
+use crate::units::time::Time;
 
 /// What happened to the messages of a run, by kind.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::engine::cluster::{NodeId, Pair};
 use crate::engine::outcome::run_outcome::{CrashOutcome, CrashRecord, MAX_PAIRS, PairStats};
-use crate::engine::time::{Span, Time};
+use crate::units::time::{Span, Time};
 
 /// The pairs with at least one wrong opinion or crash.
 #[derive(Default)]

@@ -5,7 +5,7 @@ mod pair_stats;
 use crate::engine::cluster::NodeId;
 use crate::engine::cluster::Pair;
 use crate::engine::digest::Digest;
-use crate::engine::time::{Span, Time};
+use crate::units::time::{Span, Time};
 pub use pair_stats::{MAX_PAIRS, PairStats};
 
 /// Why an observer suspected a living node or considered it dead.

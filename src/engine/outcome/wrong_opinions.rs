@@ -3,8 +3,8 @@
 use super::{OpinionTimes, Scorer, SilenceEvidence};
 use crate::engine::cluster::{NodeId, Pair};
 use crate::engine::outcome::run_outcome::{Cause, MAX_WRONG_OPINIONS, WrongOpinion, WrongOpinionEnd};
-use crate::engine::time::Time;
 use crate::engine::traits::Authority;
+use crate::units::time::Time;
 
 impl Scorer {
     /// An observer suspects a subject.

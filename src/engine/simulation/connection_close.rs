@@ -5,8 +5,8 @@ use super::{EventLoop, PackedTime, ScheduledEvent};
 use crate::engine::monitoring::IndexPair;
 use crate::engine::network::{Delivery, MessageKey, SendAttempt, Transport};
 use crate::engine::node_order::NodeIndex;
-use crate::engine::time::Span;
 use crate::engine::traits::{Detector, Topology};
+use crate::units::time::Span;
 
 /// The message that a connection was closed, on its way from the host of a crashed process to an observer.
 #[derive(Clone, Copy, Debug)]

@@ -24,8 +24,8 @@ use crate::engine::network::StableLink;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
 use crate::engine::node_state::NodeFlag;
 use crate::engine::rng::RandomPurpose;
-use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Detector, Properties, Topology};
+use crate::units::time::{Span, Time};
 use interference::{FaultTimes, InFlightUntil};
 use stretch::{QuietLink, RoundStart, Stretch};
 

@@ -14,11 +14,11 @@ use crate::engine::node_order::NodeIndex;
 use crate::engine::node_state::NodeFlag;
 use crate::engine::periodic_timers::PeriodicTimer;
 use crate::engine::receive_queue::{ReceiveQueue, UNLIMITED_CAPACITY};
-use crate::engine::time::Time;
 use crate::engine::traits::{
     Detector, FaultEffect, FaultEvent, FaultTarget, Latency, MissedTimers, PauseEffect, PauseScope,
     ResumeOrder, Topology,
 };
+use crate::units::time::Time;
 
 impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     pub(super) fn apply_fault_event(&mut self, fault_event: &'a FaultEvent) {

@@ -9,10 +9,10 @@ use crate::engine::node_order::NodeIndex;
 use crate::engine::node_state::NodeFlag;
 use crate::engine::periodic_timers::PeriodicTimer;
 use crate::engine::rng::{Random, RandomPurpose};
-use crate::engine::time::{Span, Time};
 use crate::engine::traits::{
     Context, Detector, ElectionRole, MissedTimers, Opinion, PayloadId, SuspicionReason, Topology,
 };
+use crate::units::time::{Span, Time};
 
 /// What a node can see and do while it handles an event.
 pub(super) struct NodeContext<'s, 'a, T: Topology, D: Detector> {

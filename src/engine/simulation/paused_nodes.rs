@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::engine::node_order::NodeIndex;
-use crate::engine::time::Time;
 use crate::engine::traits::{PauseEffect, ResumeOrder};
+use crate::units::time::Time;
 
 /// All paused processes. `E` is an event.
 pub(super) struct PausedNodes<E> {

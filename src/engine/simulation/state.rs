@@ -23,8 +23,8 @@ use crate::engine::peak_load::PeakLoad;
 use crate::engine::periodic_timers::PeriodicTimers;
 use crate::engine::receive_queue::{ReceiveQueue, WaitTimes};
 use crate::engine::rng::{RandomPurpose, RandomStreams};
-use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Detector, FaultEffect, Latency, Properties, Topology};
+use crate::units::time::{Span, Time};
 
 /// The effects of several faults on one node, by the number of the fault.
 type ByFault<E> = Vec<(u64, E)>;

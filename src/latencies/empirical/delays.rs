@@ -2,7 +2,7 @@
 
 use super::Unit;
 use crate::config::FileError;
-use crate::engine::time::{ParseSpanError, Span};
+use crate::units::time::{ParseSpanError, Span};
 
 /// What is wrong with a file, and how to fix it.
 #[derive(Debug)]

@@ -6,7 +6,7 @@ use csv::{ReaderBuilder, StringRecord, Trim};
 use super::delays::{DelayFileError, parse_delay, quoted};
 use super::{Column, Unit};
 use crate::config::closest_match;
-use crate::engine::time::Span;
+use crate::units::time::Span;
 
 /// Reads one value per line.
 pub(super) fn read_lines(file: &str, text: &str, unit: Option<Unit>) -> Result<Vec<Span>, DelayFileError> {

@@ -2,8 +2,8 @@
 
 use super::{DISTRIBUTIONS, distribution};
 use crate::engine::rng::{RandomPurpose, RandomStreams};
-use crate::engine::time::Span;
 use crate::engine::traits::Latency;
+use crate::units::time::Span;
 
 const DRAWS: usize = 200_000;
 

@@ -2,8 +2,8 @@
 
 use super::{DISTRIBUTIONS, distribution};
 use crate::engine::rng::{RandomPurpose, RandomStreams};
-use crate::engine::time::Span;
 use crate::engine::traits::Latency;
+use crate::units::time::Span;
 
 /// Keys; a latency and its cdf; a level and its quantile; the mean.
 type Row = (&'static str, (f64, f64), (f64, f64), f64);

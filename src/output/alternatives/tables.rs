@@ -1,11 +1,11 @@
 //! Tables with a row for each alternative.
 
 use super::{Alternative, Alternatives, BYTES, Criterion, DETECTION, MESSAGES, PER_RUN, evenly_spaced};
-use crate::numbers::{format_number, short_duration, short_number};
 use crate::output::charts::{format_estimate, is_bound, value_or_limit, with_margin};
 use crate::output::setup::few_runs_note;
 use crate::report::{Block, ReportTable, Section};
 use crate::statistics::Estimate;
+use crate::units::numbers::{format_number, short_duration, short_number};
 
 /// The maximum number of rows below the answer, and in the details.
 const OVERVIEW_ROWS: usize = 12;

@@ -3,10 +3,10 @@
 use super::ComparedScenario;
 use crate::engine::digest::Digest;
 use crate::metrics::MetricDifference;
-use crate::numbers::{format_ratio, format_seconds_in_one_unit, short_duration, short_number};
 use crate::output::alternatives::{Alternative, Alternatives, BYTES, DETECTION, MESSAGES, MainMeasures};
 use crate::report::{Block, Report, Section};
 use crate::statistics::{Estimate, Interval};
+use crate::units::numbers::{format_ratio, format_seconds_in_one_unit, short_duration, short_number};
 
 /// The report of a comparison. Differences are those from the first scenario.
 pub fn comparison_report(compared: &[ComparedScenario], command: String) -> Report {

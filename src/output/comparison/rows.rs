@@ -2,9 +2,9 @@
 
 use super::ComparedScenario;
 use crate::metrics::{IntervalMethod, MetricDifference, NoIntervalReason};
-use crate::numbers::precise_number;
 use crate::report::DataTable;
 use crate::statistics::ComparisonEstimate;
+use crate::units::numbers::precise_number;
 
 /// The names of the columns.
 const COLUMNS: [&str; 15] = [

@@ -7,10 +7,10 @@ use crate::config::Document;
 use crate::engine::digest::Digest;
 use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::run_outcome::{CrashRecord, Outcome};
-use crate::engine::time::Span;
 use crate::metrics::{NoIntervalReason, PossibleEvents};
 use crate::output::tests::words;
 use crate::report::to_text;
+use crate::units::time::Span;
 
 /// The results of a run.
 #[derive(Clone)]

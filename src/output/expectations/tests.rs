@@ -8,9 +8,9 @@ use crate::engine::digest::Digest;
 use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::run_outcome::{Cause, CrashRecord, Outcome};
 use crate::engine::receive_queue::WaitTimes;
-use crate::engine::time::{Span, Time};
 use crate::metrics::{PossibleEvents, RunRecord, summarise};
 use crate::scenario::Scenario;
+use crate::units::time::{Span, Time};
 
 const HOUR: u64 = 3600;
 

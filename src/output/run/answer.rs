@@ -2,12 +2,12 @@
 
 use super::{RunReport, WRONG_OPINION_CAUSES};
 use crate::engine::rng::RandomStreams;
-use crate::engine::time::Time;
 use crate::engine::traits::FaultEvent;
 use crate::faults::{FaultConfig, plan_all};
 use crate::metrics::RunRecord;
-use crate::numbers::{counted, format_number, how_often, percent, short_duration, short_number};
 use crate::theory::Prediction;
+use crate::units::numbers::{counted, format_number, how_often, percent, short_duration, short_number};
+use crate::units::time::Time;
 
 /// What a scenario is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use std::io;
 
 use crate::engine::outcome::run_outcome::{Cause, WrongOpinion, WrongOpinionEnd};
-use crate::engine::time::{Span, Time};
 use crate::metrics::RunRecord;
 use crate::runner::RunSink;
 use crate::scenario::Scenario;
+use crate::units::time::{Span, Time};
 
 /// Wrong opinions and messages of several runs per time bin.
 #[derive(Clone, Debug, PartialEq)]

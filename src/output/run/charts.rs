@@ -3,10 +3,10 @@
 use super::distribution::{confidence_band, cumulative_steps, histogram};
 use super::{RunReport, WRONG_OPINION_CAUSES};
 use crate::metrics::{CrashDuration, DetectedBy};
-use crate::numbers::{counted, format_number, percent, short_duration, short_number};
 use crate::output::charts::{differ, number_axis, round_for_chart, share_axis, time_axis};
 use crate::report::chart::{Chart, Curve, Drawing, StackedBar};
 use crate::statistics::PooledSamples;
+use crate::units::numbers::{counted, format_number, percent, short_duration, short_number};
 
 impl RunReport<'_> {
     /// The detection times, sorted. Those of undetected crashes are infinite.

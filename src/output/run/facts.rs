@@ -1,12 +1,12 @@
 //! The main figures of a scenario: how fast, how often wrong, at what cost.
 
 use super::RunReport;
-use crate::numbers::{
-    byte_rate, counted, format_number, how_often, how_often_at_most, percent, short_duration, short_number,
-};
 use crate::output::charts::{format_estimate, upper_bound, with_margin};
 use crate::output::setup::conditions_text;
 use crate::theory::{PredictedValue, Prediction};
+use crate::units::numbers::{
+    byte_rate, counted, format_number, how_often, how_often_at_most, percent, short_duration, short_number,
+};
 
 impl RunReport<'_> {
     /// The figures that apply to this scenario, with their names.

@@ -4,12 +4,12 @@ use std::io;
 
 use super::pairs::{PAIR_COLUMNS, pair_cells};
 use crate::engine::outcome::run_outcome::{CrashOutcome, CrashRecord, WrongOpinion};
-use crate::engine::time::Time;
 use crate::files::{ResultFile, ResultsFolder};
 use crate::metrics::{DetectedBy, RunRecord};
-use crate::output::numbers::{exact_seconds, precise_number};
 use crate::runner::RunSink;
 use crate::scenario::Scenario;
+use crate::units::numbers::{exact_seconds, precise_number};
+use crate::units::time::Time;
 
 /// The CSV files with the details of each run.
 pub struct RunFiles<'a> {

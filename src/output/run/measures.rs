@@ -2,9 +2,9 @@
 
 use super::{RunReport, WRONG_OPINION_CAUSES};
 use crate::metrics::{Metric, find_metric};
-use crate::numbers::{format_number, format_seconds};
 use crate::output::charts::interval_text;
 use crate::report::ReportTable;
+use crate::units::numbers::{format_number, format_seconds};
 
 /// The labels and the measures. Indented rows are details, which are left out if they are zero or repeat the row that they
 /// belong to.

@@ -1,9 +1,9 @@
 //! The rows of `pairs.csv`: detection and wrong opinions of single pairs.
 
 use crate::engine::outcome::run_outcome::PairStats;
-use crate::engine::time::Span;
-use crate::output::numbers::{exact_seconds, precise_number};
 use crate::scenario::Scenario;
+use crate::units::numbers::{exact_seconds, precise_number};
+use crate::units::time::Span;
 
 /// The names of the columns. A column that `summary.csv` has too is calculated in the same way, for one pair.
 pub(in crate::output) const PAIR_COLUMNS: [&str; 17] = [

@@ -3,8 +3,6 @@
 use std::collections::BTreeMap;
 
 use super::CellRow;
-use crate::engine::time::Span;
-use crate::numbers::sort_by_number;
 use crate::output::alternatives::{
     Alternative, Alternatives, BYTES, Criterion, DETECTION, MainMeasures, evenly_spaced,
 };
@@ -17,6 +15,8 @@ use crate::report::{Block, Report, Section};
 use crate::runner::Experiment;
 use crate::scenario::Scenario;
 use crate::sweep::SweepAxis;
+use crate::units::numbers::sort_by_number;
+use crate::units::time::Span;
 
 /// The maximum number of rows and of columns of a heat map.
 const MAX_VALUES: usize = 24;

@@ -6,11 +6,11 @@ use std::ops::Range;
 use crate::engine::cluster::{Cluster, NodeId, Pair};
 use crate::engine::event_log::{ActiveFault, Event, OpinionChange, Period, RecordedEvents};
 use crate::engine::network::partitions::Partitions;
-use crate::engine::time::Time;
 use crate::engine::traits::{Degradation, DegradedLinks, ElectionRole, FaultEffect, PauseScope};
-use crate::numbers::format_number;
 use crate::report::chart::NodeCondition;
 use crate::scenario::Scenario;
+use crate::units::numbers::format_number;
+use crate::units::time::Time;
 
 /// A period of time in which a value applied.
 #[derive(Clone, Debug, PartialEq)]

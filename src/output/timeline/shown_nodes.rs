@@ -8,10 +8,10 @@ use crate::engine::cluster::NodeId;
 use crate::engine::event_log::{Event, EventFilter};
 use crate::engine::outcome::run_outcome::Outcome;
 use crate::engine::rng::RandomStreams;
-use crate::engine::time::Time;
 use crate::engine::traits::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget};
 use crate::faults::plan_all;
 use crate::scenario::Scenario;
+use crate::units::time::Time;
 
 /// The maximum number of nodes.
 const MAX_LANES: usize = 10;

@@ -8,8 +8,8 @@ use serde_json::Value;
 
 use super::Trace;
 use crate::engine::event_log::{Event, TimedEvent};
-use crate::engine::time::Time;
 use crate::engine::traits::{DegradedLinks, FaultEffect};
+use crate::units::time::Time;
 
 /// An event with the names of everything that takes part in it.
 #[derive(Serialize)]

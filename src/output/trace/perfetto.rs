@@ -9,9 +9,9 @@ use serde_json::{Value, json};
 use super::{Metadata, Trace};
 use crate::engine::cluster::{NodeId, NodeRole, Pair};
 use crate::engine::event_log::{Event, MessageInfo, MessageStep, OpinionChange};
-use crate::engine::time::{Span, Time};
 use crate::engine::traits::Opinion;
 use crate::output::timeline::{NodeHistories, NodeProblem, TimeRange};
+use crate::units::time::{Span, Time};
 
 /// The whole file.
 #[derive(Serialize)]

@@ -14,7 +14,7 @@ use crate::runner::ScenarioRunner;
 
 /// Calls `check` with a trace of each scenario in the test folders, from 20 s to 80 s, and with the result of the run.
 fn each_trace(max_events: usize, check: impl Fn(&str, &Trace<'_>, &RunResult)) {
-    for folder in ["tests/rich", "tests/trace"] {
+    for folder in ["tests/data/all-keys", "tests/data/trace"] {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
         for entry in std::fs::read_dir(&folder).expect("a folder") {
             let path = entry.expect("a file").path();

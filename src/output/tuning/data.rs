@@ -7,10 +7,10 @@ use serde::Serialize;
 use super::{answer, goals_of, lines_to_paste};
 use crate::detectors::in_one_unit;
 use crate::files::ResultsFolder;
-use crate::numbers::precise_number;
 use crate::output::write_scenario;
 use crate::report::{DataTable, serialize_precisely};
 use crate::tuning::{Bounds, Candidate, Tuning};
+use crate::units::numbers::precise_number;
 
 #[derive(Serialize)]
 struct Answer<'a> {

@@ -1,10 +1,10 @@
 //! Explains a real alarm with the logs around it.
 
 use super::{Clock, IncidentReport};
-use crate::faults::ReplayKind;
+use crate::logs::ReplayKind;
 use crate::logs::{Excerpt, LogEvent};
-use crate::numbers::{counted, short_duration};
 use crate::tuning::{ALARM_MARGIN_SECONDS, Reproduction};
+use crate::units::numbers::{counted, short_duration};
 
 /// How many events of the logs are named.
 const NAMED_EVENTS: usize = 3;

@@ -9,9 +9,9 @@ use crate::engine::cluster::NodeId;
 use crate::engine::event_log::{Event, MessageStep, RecordedEvents, Silence};
 use crate::engine::monitoring::CheckSchedule;
 use crate::engine::outcome::run_outcome::CrashRecord;
-use crate::engine::time::{Span, Time};
 use crate::engine::traits::{FaultEffect, Opinion};
 use crate::scenario::Scenario;
+use crate::units::time::{Span, Time};
 
 /// The observer that first detected the crash. If none did, the node that received most messages from it before.
 pub(super) fn first_observer(crash: &CrashRecord, event_log: &RecordedEvents) -> Option<NodeId> {

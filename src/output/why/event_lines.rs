@@ -8,10 +8,10 @@ use crate::engine::cluster::{NodeId, Pair};
 use crate::engine::event_log::{
     ActiveFault, Event, MessageInfo, MessageStep, OpinionChange, ROLE_MESSAGE, Silence,
 };
-use crate::engine::time::Time;
 use crate::engine::traits::{ElectionRole, FaultEffect, Opinion, PauseScope};
-use crate::numbers::format_number;
 use crate::output::timeline::degradation_text;
+use crate::units::numbers::format_number;
+use crate::units::time::Time;
 
 /// The lines for all events.
 pub(super) fn event_lines(context: &IncidentContext<'_>) -> Vec<EventLine> {

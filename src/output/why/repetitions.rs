@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Clock, IncidentEvent};
-use crate::engine::time::Time;
+use crate::units::time::Time;
 
 /// A line about an event, before repetitions are collapsed.
 #[derive(Clone, Debug)]

@@ -13,8 +13,8 @@ use crate::detectors::{in_one_unit, rounded_up};
 use crate::engine::cluster::NodeId;
 use crate::engine::event_log::{Event, MessageInfo, MessageStep, Period};
 use crate::engine::outcome::run_outcome::{Cause, WrongOpinion, WrongOpinionEnd};
-use crate::engine::time::Time;
 use crate::engine::traits::{Authority, Capacity, FaultEffect, Opinion};
+use crate::units::time::Time;
 
 /// Creates the report of a wrong opinion.
 pub(super) fn explain_wrong_opinion(

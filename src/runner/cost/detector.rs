@@ -6,9 +6,9 @@ use crate::detectors::SilenceStart;
 use crate::engine::monitoring::{BYTES_PER_DECLARATION_QUEUE, BYTES_PER_QUEUED_DECLARATION, CheckSchedule};
 use crate::engine::outcome::Scorer;
 use crate::engine::outcome::run_outcome::{MAX_PAIRS, PairStats};
-use crate::engine::time::Time;
 use crate::runner::ScenarioRunner;
 use crate::scenario::Scenario;
+use crate::units::time::Time;
 
 /// The cost of one detector in a run.
 #[derive(Clone, Copy)]

@@ -4,8 +4,8 @@
 //! and these wrong opinions are most of the work. The numbers here were measured with 20 to 1000 members.
 
 use crate::detectors::SteadyHeartbeats;
-use crate::engine::time::Span;
 use crate::scenario::Scenario;
+use crate::units::time::Span;
 
 /// The cost of one run.
 #[derive(Clone, Copy, Default)]

@@ -195,13 +195,13 @@ fn runs_of_all_built_in_scenarios_are_read_back_unchanged() {
 
 #[test]
 fn runs_with_many_kinds_of_events_are_read_back_unchanged() {
-    let rich = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/rich");
-    for entry in fs::read_dir(&rich).expect("a folder") {
+    let all_keys = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/all-keys");
+    for entry in fs::read_dir(&all_keys).expect("a folder") {
         let path = entry.expect("a file").path();
         if path.extension().is_some_and(|extension| extension == "toml") {
             let text = fs::read_to_string(&path).expect("a text");
             let document = Document::parse(&path.to_string_lossy(), &text).expect("a document");
-            let scenario = Scenario::read(&document, InputFiles::from(&*rich)).expect("a scenario");
+            let scenario = Scenario::read(&document, InputFiles::from(&*all_keys)).expect("a scenario");
             assert_unchanged(&path.to_string_lossy(), &scenario);
         }
     }

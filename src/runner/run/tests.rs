@@ -10,7 +10,7 @@ use crate::engine::event_log::{Event, MessageStep, OpinionChange, RecordedEvents
 use crate::engine::traits::Opinion;
 use crate::scenario::built_in;
 
-/// Calls `check` for every built-in scenario, shortened and with packet loss, and for the scenarios in `tests/rich`.
+/// Calls `check` for every built-in scenario, shortened and with packet loss, and for the scenarios in `tests/data/all-keys`.
 fn each_scenario(mut check: impl FnMut(&str, &Scenario)) {
     let mut read = |name: &str, text: &str, sets: &[&str], loader: FileLoader| {
         let mut document = Document::parse(name, text).expect("a document");
@@ -23,12 +23,12 @@ fn each_scenario(mut check: impl FnMut(&str, &Scenario)) {
         let sets = ["duration=90s", "warmup=0s", "network.loss=0.05"];
         read(built_in.name, built_in.text, &sets, built_in.input_files().into());
     }
-    let rich = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/rich");
-    for entry in std::fs::read_dir(&rich).expect("a folder") {
+    let all_keys = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/all-keys");
+    for entry in std::fs::read_dir(&all_keys).expect("a folder") {
         let path = entry.expect("a file").path();
         if path.extension().is_some_and(|extension| extension == "toml") {
             let text = std::fs::read_to_string(&path).expect("a text");
-            read(&path.to_string_lossy(), &text, &[], (&*rich).into());
+            read(&path.to_string_lossy(), &text, &[], (&*all_keys).into());
         }
     }
 }

@@ -7,8 +7,8 @@ use crate::config::{
     FileLoader, FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, optional,
 };
 use crate::engine::network::{BurstLoss, LinkModel, Transport};
-use crate::engine::time::Span;
 use crate::latencies::LatencyDistribution;
+use crate::units::time::Span;
 
 crate::table! {
     /// Latency, packet loss and transport of a link or channel.

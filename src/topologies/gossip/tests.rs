@@ -1,7 +1,7 @@
 //! What a member sends and merges in each round.
 
 use super::*;
-use crate::engine::time::Span;
+use crate::units::time::Span;
 use crate::topologies::recorder::Recorder;
 
 const CLUSTER: Cluster = Cluster::of_peers(4);

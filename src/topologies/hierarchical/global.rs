@@ -4,7 +4,7 @@ use super::coordinator::adopt_opinion;
 use super::reported_deaths::ReportedDeaths;
 use super::{DeadList, Hierarchical, Message, Timer};
 use crate::engine::cluster::{NodeId, NodeRole};
-use crate::engine::time::Time;
+use crate::units::time::Time;
 use crate::engine::traits::{Context, SuspicionReason};
 use crate::topologies::shared::quorum::{QuorumState, Vote};
 

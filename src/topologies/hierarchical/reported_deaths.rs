@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::engine::cluster::NodeId;
-use crate::engine::time::Time;
+use crate::units::time::Time;
 
 /// The members that another node considers dead.
 #[derive(Clone, Debug)]

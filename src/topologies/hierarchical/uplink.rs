@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::config::{Keyword, default, optional, required};
-use crate::engine::time::Span;
+use crate::units::time::Span;
 use crate::topologies::TopologyReadContext;
 
 crate::table! {

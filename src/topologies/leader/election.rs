@@ -4,7 +4,7 @@ use super::state::MemberState;
 use super::{Leader, Message, Timer, majority, others};
 use crate::engine::cluster::NodeId;
 use crate::engine::rng::RandomPurpose;
-use crate::engine::time::Time;
+use crate::units::time::Time;
 use crate::engine::traits::{Context, ElectionRole, SuspicionReason};
 
 impl Leader {

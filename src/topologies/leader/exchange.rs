@@ -4,7 +4,7 @@ use super::state::MemberState;
 use super::{BYTES_PER_NODE, DueTime, Leader, Message, Timer, majority, others};
 use crate::engine::cluster::NodeId;
 use crate::engine::exchange::{ClusterView, Exchange, Reply, ReplyMeaning, RoundDeadline, RoundTimes};
-use crate::engine::time::Time;
+use crate::units::time::Time;
 use crate::engine::traits::{Context, ElectionRole, Topology};
 
 impl Leader {

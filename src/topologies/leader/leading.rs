@@ -3,7 +3,7 @@
 use super::state::MemberState;
 use super::{DeadNodes, DueTime, HeartbeatSenders, Leader, Message, Timer, majority, others};
 use crate::engine::cluster::NodeId;
-use crate::engine::time::Time;
+use crate::units::time::Time;
 use crate::engine::traits::{Context, ElectionRole, SuspicionReason};
 
 impl Leader {

@@ -1,7 +1,7 @@
 //! The state of a member.
 
 use crate::engine::cluster::NodeId;
-use crate::engine::time::Time;
+use crate::units::time::Time;
 use crate::engine::traits::ElectionRole;
 use crate::topologies::DueTime;
 

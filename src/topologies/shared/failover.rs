@@ -10,9 +10,9 @@ use std::ops::Range;
 
 use crate::config::{TableReader, default, optional};
 use crate::engine::cluster::NodeId;
-use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Context, Topology};
 use crate::topologies::TopologyReadContext;
+use crate::units::time::{Span, Time};
 
 crate::table! {
     /// When a standby takes over.

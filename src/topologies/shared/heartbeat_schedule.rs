@@ -6,8 +6,8 @@ use crate::config::{Keyword, TableReader, default, optional};
 use crate::engine::cluster::NodeId;
 use crate::engine::exchange::{Exchange, IntervalStart, JitteredInterval};
 use crate::engine::rng::RandomPurpose;
-use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Context, MissedTimers, Properties, Topology};
+use crate::units::time::{Span, Time};
 
 crate::table! {
     /// The keys that all topologies have.

@@ -10,9 +10,9 @@ use super::heartbeat_schedule::HeartbeatSchedule;
 use super::quorum::{Quorum, QuorumState, Vote};
 use crate::config::{Keyword, TableReader, default, keys_of, optional};
 use crate::engine::cluster::{Cluster, NodeId, NodeRole};
-use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Capacity, Context, ObserverGroup, Opinion, Properties, Topology, Watches};
 use crate::topologies::{DetectionModel, EventTraffic, Initiator, TopologyReadContext, TrafficPattern};
+use crate::units::time::{Span, Time};
 
 crate::table! {
     /// How many monitors there are, and how they share the work.

@@ -1,6 +1,6 @@
 //! Which probes of a subject still wait for a response.
 
-use crate::engine::time::Time;
+use crate::units::time::Time;
 
 /// The probes that an observer has sent to one subject. A response, a refused connection or a timeout closes a probe
 /// and all earlier ones.

@@ -9,9 +9,9 @@ use serde::Serialize;
 
 use crate::engine::cluster::NodeId;
 use crate::engine::key_numbers::KeyNumbers;
-use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Authority, Context, Opinion, Topology};
 use crate::topologies::TopologyReadContext;
+use crate::units::time::{Span, Time};
 
 /// How many observers must agree.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]

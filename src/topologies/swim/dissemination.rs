@@ -7,7 +7,7 @@ use super::{Swim, Timer};
 use crate::engine::cluster::NodeId;
 use crate::engine::monitoring::grid_at_or_after;
 use crate::engine::rng::RandomPurpose;
-use crate::engine::time::{Span, Time};
+use crate::units::time::{Span, Time};
 use crate::engine::traits::Context;
 use crate::topologies::shared::heartbeat_schedule::Phase;
 

@@ -9,7 +9,7 @@ use super::state::{MemberState, Suspicion};
 use super::timing::SuspicionTimeoutRange;
 use super::{Swim, Timer};
 use crate::engine::cluster::NodeId;
-use crate::engine::time::Time;
+use crate::units::time::Time;
 use crate::engine::traits::{Context, PayloadId, SuspicionReason};
 
 impl Swim {

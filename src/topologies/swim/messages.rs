@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::engine::cluster::NodeId;
-use crate::engine::time::Span;
+use crate::units::time::Span;
 use crate::engine::traits::PayloadId;
 use crate::topologies::DueTime;
 

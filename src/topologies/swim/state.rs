@@ -7,7 +7,7 @@ use super::broadcasts::BroadcastQueue;
 use super::messages::{MemberStatus, Update};
 use super::timing::SuspicionTimeoutRange;
 use crate::engine::cluster::NodeId;
-use crate::engine::time::{Span, Time};
+use crate::units::time::{Span, Time};
 
 /// The state of one member.
 #[derive(Clone, Debug)]

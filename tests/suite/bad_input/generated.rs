@@ -1,4 +1,4 @@
-//! Invalid files that are too large or too unusual for `tests/bad`.
+//! Invalid files that are too large or too unusual for `tests/data/bad`.
 
 use std::fs;
 

@@ -141,9 +141,10 @@ impl Counts {
 fn a_damaged_scenario_never_causes_a_panic() {
     const CASES: u64 = 600;
     let built_in = scenarios().into_iter().map(|name| format!("scenarios/{name}.toml"));
-    let rich = ["every-law", "all-that-goes-wrong"].map(|name| format!("tests/rich/{name}.toml"));
+    let all_keys =
+        ["every-distribution", "all-that-goes-wrong"].map(|name| format!("tests/data/all-keys/{name}.toml"));
     let mut counts = Counts::default();
-    for (number, file) in built_in.chain(rich).enumerate() {
+    for (number, file) in built_in.chain(all_keys).enumerate() {
         let original = fs::read(project().join(file)).expect("the scenario can be read");
         for case in 0..CASES {
             let mut random = Random((number as u64) << 32 | case);
@@ -167,7 +168,7 @@ fn a_damaged_sweep_never_causes_a_panic() {
     const CASES: u64 = 2_000;
     let mut counts = Counts::default();
     for (number, name) in ["all-ways-to-write", "faults"].into_iter().enumerate() {
-        let original = fs::read(project().join(format!("tests/sweeps/{name}.toml"))).expect("a sweep");
+        let original = fs::read(project().join(format!("tests/data/sweeps/{name}.toml"))).expect("a sweep");
         for case in 0..CASES {
             let mut random = Random((number as u64) << 32 | case);
             let mut bytes = original.clone();

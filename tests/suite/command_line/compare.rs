@@ -89,16 +89,19 @@ fn invalid_arguments_are_rejected_before_anything_runs() {
 fn comparisons_are_as_stored_in_tests_compare() {
     let mut differences = Vec::new();
     for (name, arguments) in [
-        ("timeouts", &["tests/compare/timeouts"][..]),
-        ("one-run", &["tests/compare/timeouts", "--replications", "1"]),
-        ("no-crashes", &["tests/compare/timeouts", "--set", "faults=[]"]),
-        ("no-false-positives", &["tests/compare/timeouts/stoic.toml", "tests/compare/timeouts/brisk.toml"]),
-        ("one-scenario", &["tests/compare/lonely.toml", "tests/compare/lonely.toml"]),
+        ("timeouts", &["tests/data/compare/timeouts"][..]),
+        ("one-run", &["tests/data/compare/timeouts", "--replications", "1"]),
+        ("no-crashes", &["tests/data/compare/timeouts", "--set", "faults=[]"]),
+        (
+            "no-false-positives",
+            &["tests/data/compare/timeouts/stoic.toml", "tests/data/compare/timeouts/brisk.toml"],
+        ),
+        ("one-scenario", &["tests/data/compare/lonely.toml", "tests/data/compare/lonely.toml"]),
         ("different-crashes", &["first", "ties", "--replications", "2"]),
     ] {
         let report = hbsim_ok(&[&["compare", "--quiet", "--all"], arguments].concat()).stdout;
         assert!(report.lines().all(|line| line.chars().count() <= 80), "{name}\n{report}");
-        differences.extend(difference(&project().join(format!("tests/compare/{name}.txt")), &report));
+        differences.extend(difference(&project().join(format!("tests/data/compare/{name}.txt")), &report));
     }
     must_all_agree(&differences);
 }
@@ -106,7 +109,7 @@ fn comparisons_are_as_stored_in_tests_compare() {
 #[test]
 fn the_output_folder_contains_all_measures_and_their_differences() {
     let out = scratch("compare-out").join("deep/out");
-    let compare = ["compare", "tests/compare/timeouts", "--quiet", "--format"];
+    let compare = ["compare", "tests/data/compare/timeouts", "--quiet", "--format"];
     let summary = hbsim_ok(&[&compare[..], &["csv", "--out", utf8(&out)]].concat()).stdout;
     let read = |file: &str| fs::read_to_string(out.join(file)).expect("the file was written");
     assert_eq!(read("summary.csv"), summary);
@@ -133,14 +136,14 @@ fn the_output_folder_contains_all_measures_and_their_differences() {
     }
     let json = hbsim_ok(&[&compare[..], &["json", "--differences"]].concat()).stdout;
     assert_eq!(json.matches("\"variance_ratio\"").count(), differences.rows().len());
-    hbsim_ok(&["compare", "tests/compare/lonely.toml", "--out", utf8(&out), "--replace"]);
+    hbsim_ok(&["compare", "tests/data/compare/lonely.toml", "--out", utf8(&out), "--replace"]);
     assert_eq!(CsvTable::read(&out, "summary.csv").rows().len(), 1);
 }
 
 #[test]
 fn a_results_folder_can_be_compared_without_simulating_again() {
     let out = scratch("compare-results").join("out");
-    let scenario = "tests/compare/lonely.toml";
+    let scenario = "tests/data/compare/lonely.toml";
     hbsim_ok(&["run", scenario, "--out", utf8(&out), "--quiet"]);
     let simulated = hbsim_ok(&["compare", scenario, scenario, "--quiet"]).stdout;
     assert_eq!(hbsim_ok(&["compare", scenario, utf8(&out), "--quiet"]).stdout, simulated);

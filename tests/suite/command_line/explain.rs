@@ -24,7 +24,8 @@ fn explanations_are_as_stored_in_tests_explain() {
         assert_eq!(output.stderr, "", "{name}");
         let fits = output.stdout.lines().all(|line| line.chars().count() <= 80);
         assert!(fits || name == "json", "{name}\n{}", output.stdout);
-        differences.extend(difference(&project().join(format!("tests/explain/{name}.txt")), &output.stdout));
+        differences
+            .extend(difference(&project().join(format!("tests/data/explain/{name}.txt")), &output.stdout));
     }
     must_all_agree(&differences);
 }

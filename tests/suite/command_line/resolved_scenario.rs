@@ -8,11 +8,11 @@ use hbsim::scenario::Scenario;
 use crate::golden::scenarios;
 use crate::program::{hbsim_ok, project};
 
-/// The files in `tests/rich`. Together they use all keys and values.
+/// The files in `tests/data/all-keys`. Together they use all keys and values.
 fn rich_scenarios() -> Vec<String> {
-    let files = fs::read_dir(project().join("tests/rich")).expect("the folder can be read");
+    let files = fs::read_dir(project().join("tests/data/all-keys")).expect("the folder can be read");
     let names = files.map(|file| file.expect("the folder can be read").file_name());
-    let files = names.map(|name| format!("tests/rich/{}", name.to_string_lossy()));
+    let files = names.map(|name| format!("tests/data/all-keys/{}", name.to_string_lossy()));
     files.filter(|file| file.ends_with(".toml")).collect()
 }
 

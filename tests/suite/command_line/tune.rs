@@ -167,7 +167,7 @@ fn events_of_a_log_that_come_close_together_are_not_averaged_away() {
             fs::write(&file, log).expect("the log can be written");
             let result = result(&format!("--nodes 60 --false-positives 1/year {arguments} {}", utf8(&file)));
             let interval = result["recommendation"]["interval"].as_str().unwrap_or("0s");
-            interval.parse::<hbsim::engine::time::Span>().expect("a duration")
+            interval.parse::<hbsim::units::time::Span>().expect("a duration")
         });
         assert!(close < spread, "{arguments}: intervals of {close} and {spread}");
     }

@@ -16,40 +16,40 @@ fn explanations_are_as_stored_in_tests_why() {
         ("start-up", &["restarting-nodes"]),
         ("overload", &["overload", "--wrong-opinion", "3"]),
         ("relay", &["swim", "--set", "network.loss=0.3"]),
-        ("pause", &["tests/why/pause.toml"]),
-        ("observer-pause", &["tests/why/observer-pause.toml"]),
-        ("partition", &["tests/why/partition.toml", "--wrong-opinion", "2"]),
+        ("pause", &["tests/data/why/pause.toml"]),
+        ("observer-pause", &["tests/data/why/observer-pause.toml"]),
+        ("partition", &["tests/data/why/partition.toml", "--wrong-opinion", "2"]),
         ("partition-quorum", &["split-brain"]),
         ("partition-leader", &["isolated-leader"]),
         ("partition-outvoted", &["one-way", "--set", "faults.0.direction=in", "--set", "topology.quorum=2"]),
         ("crash-without-monitor", &["monitor-dies", "--crash", "40"]),
         ("crash-before-restart-of-monitor", &["monitor-dies", "--set", "faults.0.for=5s", "--crash", "1"]),
-        ("tcp", &["tests/why/tcp.toml"]),
-        ("fast-clock", &["tests/why/fast-clock.toml"]),
-        ("standby", &["tests/why/standby.toml"]),
-        ("channels", &["tests/why/channels.toml"]),
-        ("phi", &["tests/why/phi.toml", "--wrong-opinion", "20"]),
-        ("crash-phi", &["tests/why/phi.toml", "--crash", "1"]),
-        ("no-suggestions", &["tests/why/no-suggestions.toml"]),
+        ("tcp", &["tests/data/why/tcp.toml"]),
+        ("fast-clock", &["tests/data/why/fast-clock.toml"]),
+        ("standby", &["tests/data/why/standby.toml"]),
+        ("channels", &["tests/data/why/channels.toml"]),
+        ("phi", &["tests/data/why/phi.toml", "--wrong-opinion", "20"]),
+        ("crash-phi", &["tests/data/why/phi.toml", "--crash", "1"]),
+        ("no-suggestions", &["tests/data/why/no-suggestions.toml"]),
         ("crash", &["first", "--replication", "3", "--crash", "2"]),
         ("crash-pull", &["pull"]),
         ("crash-periodic-check", &["scan"]),
         ("crash-gossip", &["gossip"]),
         ("crash-leader", &["leader"]),
-        ("crash-receive-queue", &["tests/why/crash-receive-queue.toml", "--crash", "5"]),
-        ("crash-during-pause", &["tests/why/crash-during-pause.toml", "--crash", "1"]),
+        ("crash-receive-queue", &["tests/data/why/crash-receive-queue.toml", "--crash", "5"]),
+        ("crash-during-pause", &["tests/data/why/crash-during-pause.toml", "--crash", "1"]),
         (
             "crash-reported-twice",
-            &["tests/why/crash-reported-twice.toml", "--crash", "1", "--replication", "1"],
+            &["tests/data/why/crash-reported-twice.toml", "--crash", "1", "--replication", "1"],
         ),
-        ("crash-after-wrong-opinion", &["tests/why/crash-reported-twice.toml", "--crash", "1"]),
+        ("crash-after-wrong-opinion", &["tests/data/why/crash-reported-twice.toml", "--crash", "1"]),
     ] {
         let output = hbsim_ok(&[&["why"], arguments].concat());
         assert_eq!(output.stderr, "", "{name}");
         let lines: Vec<&str> = output.stdout.lines().collect();
         assert!(lines.iter().all(|line| line.chars().count() <= 80), "{name}\n{}", output.stdout);
         assert!(lines.len() <= 150, "{name} has {} lines", lines.len());
-        differences.extend(difference(&project().join(format!("tests/why/{name}.txt")), &output.stdout));
+        differences.extend(difference(&project().join(format!("tests/data/why/{name}.txt")), &output.stdout));
     }
     must_all_agree(&differences);
 }
@@ -73,10 +73,10 @@ fn each_suggested_setting_prevents_the_wrong_opinion() {
         ("periodic-checks", "lossy-network", "detector.check={every=\"700ms\"}"),
         ("timestamp-sent", "heavy-tail", "detector.timestamp=\"sent\""),
         ("confirm-after", "lossy-network", "verdict.confirm_after=\"300ms\""),
-        ("pause", "tests/why/pause.toml", "seed=1"),
-        ("observer-pause", "tests/why/observer-pause.toml", "seed=1"),
-        ("partition", "tests/why/partition.toml", "seed=1"),
-        ("tcp", "tests/why/tcp.toml", "seed=3"),
+        ("pause", "tests/data/why/pause.toml", "seed=1"),
+        ("observer-pause", "tests/data/why/observer-pause.toml", "seed=1"),
+        ("partition", "tests/data/why/partition.toml", "seed=1"),
+        ("tcp", "tests/data/why/tcp.toml", "seed=3"),
         ("chen", "lossy-network", "detector={kind=\"chen\",margin=\"1s\"}"),
         ("bertier", "heavy-tail", "detector={kind=\"bertier\"}"),
         (
@@ -84,8 +84,8 @@ fn each_suggested_setting_prevents_the_wrong_opinion() {
             "lossy-network",
             "detector={kind=\"percentile\",timeout=\"4s\",min=\"2s\",hold=\"30s\",lower_below=2,raise_above=3}",
         ),
-        ("phi", "tests/why/phi.toml", "seed=1"),
-        ("phi-skip", "tests/why/phi.toml", "detector.outages=\"skip\""),
+        ("phi", "tests/data/why/phi.toml", "seed=1"),
+        ("phi-skip", "tests/data/why/phi.toml", "detector.outages=\"skip\""),
         (
             "phi-exponential",
             "heavy-tail",

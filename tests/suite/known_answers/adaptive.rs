@@ -1,8 +1,8 @@
 //! Detectors that learn from arrivals. What they calculate from given arrivals is tested in `src/detectors/`.
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{self, Exponential, LogNormal};
 use super::experiment::{Experiment, crash, detection_times, push_aligned, runs, s, timeout_detector};
-use super::sheet::Sheet;
 
 fn chen(margin: f64, window: u32) -> String {
     format!("kind = 'chen', margin = {}, window = {window}", s(margin))
@@ -25,23 +25,23 @@ const CHEN: [(f64, u32, f64, Distribution, Estimate, Estimate); 6] = [
 /// another simulation, with their standard errors.
 #[test]
 fn wrong_opinions_of_chens_detector() {
-    let mut sheet = Sheet::new("chen");
+    let mut answers = AnswerTable::new("chen");
     for (seed, (margin, window, loss, latency, recurrence, duration)) in (8701..).zip(CHEN) {
         let detector = chen(margin, window);
         let experiment = Experiment { seed, detector, latency, loss, ..Experiment::default() };
         let warmup = f64::from(window) * (1.0 + 2.0 * loss) + 20.0;
         let sample = experiment.wrong_opinions("", warmup, f64::min(1000.0 * recurrence.0, 40_000.0));
-        sheet.case(parameters!(margin, window, loss, latency));
+        answers.case(parameters!(margin, window, loss, latency));
         let found = 1.0 / sample.rate;
         for (quantity, (known, error), found, sd) in [
             ("time between wrong opinions (s)", recurrence, found, found),
             ("duration (s)", duration, sample.duration, sample.duration_sd()),
         ] {
             let both = libm::hypot(sd, error * (sample.count() as f64).sqrt());
-            sheet.estimate(quantity, known, found, both, sample.count());
+            answers.estimate(quantity, known, found, both, sample.count());
         }
     }
-    sheet.close();
+    answers.close();
 }
 
 /// Without packet loss, mean detection time = margin + E D + η/2, whatever the window W. Variance η²/12 + Var
@@ -49,15 +49,15 @@ fn wrong_opinions_of_chens_detector() {
 #[test]
 fn detection_time_of_chens_detector() {
     const LATENCY: f64 = 0.02;
-    let mut sheet = Sheet::new("chen-detection");
+    let mut answers = AnswerTable::new("chen-detection");
     for (seed, (margin, window)) in (8751..).zip([(1.03, 1), (1.03, 4), (0.98, 32)]) {
         let (detector, latency) = (chen(margin, window), Exponential(LATENCY));
         let crashes = Experiment { seed, detector, latency, ..Experiment::default() }.crashes(40, 10.0);
-        sheet.case(parameters!(margin, window, latency));
+        answers.case(parameters!(margin, window, latency));
         let sd = (1.0 / 12.0 + LATENCY * LATENCY / f64::from(window)).sqrt();
-        crashes.compare_mean(&mut sheet, margin + LATENCY + 0.5, sd);
+        crashes.compare_mean(&mut answers, margin + LATENCY + 0.5, sd);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// The detection times of crashes between the heartbeat at 60 s, when the percentile detector adapts its
@@ -85,12 +85,12 @@ fn the_percentile_detector_changes_its_timeout_by_chance() {
         "kind = 'percentile', timeout = '6s', min = '1s', max = '30s', lower_by = 0.5, window = '59s', hold = '60s'",
     );
     let count = |from: f64, to: f64| times.iter().filter(|time| (from..to).contains(time)).count();
-    let mut sheet = Sheet::new("percentile");
-    sheet.case("30 heartbeats, latency=LogNormal(0.05, 0.02)");
-    sheet.share("share raised", raised, count(7.0, 10.0), times.len());
-    sheet.share("share lowered", lowered, count(1.0, 3.5), times.len());
-    sheet.share("share unchanged", 1.0 - raised - lowered, count(4.0, 7.0), times.len());
-    sheet.close();
+    let mut answers = AnswerTable::new("percentile");
+    answers.case("30 heartbeats, latency=LogNormal(0.05, 0.02)");
+    answers.share("share raised", raised, count(7.0, 10.0), times.len());
+    answers.share("share lowered", lowered, count(1.0, 3.5), times.len());
+    answers.share("share unchanged", 1.0 - raised - lowered, count(4.0, 7.0), times.len());
+    answers.close();
 }
 
 #[test]

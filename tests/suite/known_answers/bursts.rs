@@ -1,9 +1,9 @@
 //! Losses in bursts (Gilbert-Elliott model). How often several messages in a row are lost is tested in
 //! `src/network/`.
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, timeout_detector};
-use super::sheet::Sheet;
 
 /// good_to_bad, bad_to_good, loss_good, loss_bad, heartbeats that must be lost in a row; wrong opinions per
 /// second, their mean duration
@@ -21,7 +21,7 @@ const BURSTS: [(f64, f64, f64, f64, u32, f64, f64); 5] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn timeout_with_bursts_of_loss() {
-    let mut sheet = Sheet::new("bursts");
+    let mut answers = AnswerTable::new("bursts");
     for (seed, row) in (5601..).zip(BURSTS) {
         let (good_to_bad, bad_to_good, loss_good, loss_bad, losses, rate, duration) = row;
         let timeout = f64::from(losses) + 0.5;
@@ -32,9 +32,9 @@ fn timeout_with_bursts_of_loss() {
         );
         let experiment = Experiment { seed, detector, latency, ..Experiment::default() };
         let sample = experiment.wrong_opinions(&bursts, timeout + 20.0, 300.0 / rate);
-        sheet.case(parameters!(good_to_bad, bad_to_good, loss_good, loss_bad, timeout));
+        answers.case(parameters!(good_to_bad, bad_to_good, loss_good, loss_bad, timeout));
         // After a wrong opinion on a bad link, another one is likely.
-        sample.compare_by_run(&mut sheet, rate, duration);
+        sample.compare_by_run(&mut answers, rate, duration);
     }
-    sheet.close();
+    answers.close();
 }

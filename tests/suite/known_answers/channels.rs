@@ -2,9 +2,9 @@
 
 use hbsim::metrics::RunRecord;
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, between, crash, detection_times, runs, timeout_detector};
-use super::sheet::Sheet;
 
 /// Three channels with these losses and latencies.
 fn channels(each: [(f64, f64); 3], required_channels: u32) -> String {
@@ -35,16 +35,16 @@ const SILENT: [([f64; 3], u32, f64, u32); 8] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn wrong_opinions_with_three_channels() {
-    let mut sheet = Sheet::new("channels");
+    let mut answers = AnswerTable::new("channels");
     for (seed, (silent, required_channels, known, nodes)) in (5701..).zip(SILENT) {
         let experiment = Experiment { seed, detector: timeout_detector(2.0), ..Experiment::default() };
         let channels = channels(silent.map(|share| (share.sqrt(), 0.01)), required_channels);
         let records = experiment.run(nodes, &(runs(40, 10.0, 1000.0) + &channels));
-        sheet.case(parameters!(silent, required_channels));
+        answers.case(parameters!(silent, required_channels));
         let parts = |run: &RunRecord| (run.wrong_s(), run.pair_s());
-        sheet.ratio("share of time with a wrong opinion", known, &records, parts);
+        answers.ratio("share of time with a wrong opinion", known, &records, parts);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// interval, timeout, latency of each channel; mean detection time
@@ -59,7 +59,7 @@ const DETECTION: [(f64, f64, [f64; 3], f64); 3] = [
 /// these times is the detection time. All channels carry the same heartbeats, so U is the same.
 #[test]
 fn detection_time_with_three_channels() {
-    let mut sheet = Sheet::new("channels-detection");
+    let mut answers = AnswerTable::new("channels-detection");
     for (seed, (interval, timeout, latencies, mean)) in (5801..).zip(DETECTION) {
         let detector = timeout_detector(timeout);
         let experiment = Experiment { seed, interval, detector, ..Experiment::default() };
@@ -67,9 +67,9 @@ fn detection_time_with_three_channels() {
         let channels = channels(latencies.map(|latency| (0.0, latency)), 2);
         let lines = runs(10, 0.0, to + 40.0) + &channels + &crash("each", &between(from, to));
         let times = detection_times(&experiment.run(1000, &lines));
-        sheet.case(parameters!(interval, timeout, latencies));
-        sheet.mean("mean detection time (s)", mean, interval / 12f64.sqrt(), &times);
-        sheet.bounds("detection time (s)", (mean - interval / 2.0, mean + interval / 2.0), &times);
+        answers.case(parameters!(interval, timeout, latencies));
+        answers.mean("mean detection time (s)", mean, interval / 12f64.sqrt(), &times);
+        answers.bounds("detection time (s)", (mean - interval / 2.0, mean + interval / 2.0), &times);
     }
-    sheet.close();
+    answers.close();
 }

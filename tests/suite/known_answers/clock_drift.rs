@@ -1,8 +1,8 @@
 //! Clocks that run fast or slow. If a clock is fast by a share d, its second lasts 1 / (1 + d) seconds.
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, between, crash, detection_times, push_aligned, runs, s};
-use super::sheet::Sheet;
 
 const TIMEOUT: f64 = 3.0;
 const LATENCY: f64 = 0.01;
@@ -28,7 +28,7 @@ fn second_of(drift: i32) -> f64 {
 fn a_fast_clock_sends_more_heartbeats_and_a_slow_monitor_detects_later() {
     const CRASH: f64 = 1000.4;
     let nanos = |seconds: f64| (seconds * 1e9).round();
-    let mut sheet = Sheet::new("clock-drift");
+    let mut answers = AnswerTable::new("clock-drift");
     for (node_drift, monitor_drift) in DRIFTS {
         let (topology, latency) = (push_aligned(), Constant(LATENCY));
         let experiment = Experiment { topology, latency, ..Experiment::default() };
@@ -36,29 +36,29 @@ fn a_fast_clock_sends_more_heartbeats_and_a_slow_monitor_detects_later() {
         let records = experiment.run(1, &lines);
         let second = nanos(second_of(node_drift)) / 1e9;
         let heartbeats = (CRASH / second).floor();
-        sheet.case(parameters!(node_drift, monitor_drift));
-        sheet.exact("heartbeats", heartbeats + 1.0, records[0].traffic.sent[0] as f64);
+        answers.case(parameters!(node_drift, monitor_drift));
+        answers.exact("heartbeats", heartbeats + 1.0, records[0].traffic.sent[0] as f64);
         // The monitor acts one nanosecond after the deadline.
         let timeout = nanos(TIMEOUT * second_of(monitor_drift)) + 1.0;
         let known = nanos(heartbeats * second + LATENCY - CRASH) + timeout;
-        sheet.exact("detection time (ns)", known, nanos(detection_times(&records)[0]));
+        answers.exact("detection time (ns)", known, nanos(detection_times(&records)[0]));
     }
-    sheet.close();
+    answers.close();
 }
 
 /// Mean detection time = T / (1 + drift of the monitor) + L − η / (1 + drift of the node) / 2.
 #[test]
 fn mean_detection_time() {
-    let mut sheet = Sheet::new("clock-drift-detection");
+    let mut answers = AnswerTable::new("clock-drift-detection");
     for (seed, (node_drift, monitor_drift)) in (6001..).zip(DRIFTS) {
         let experiment = Experiment { seed, latency: Constant(LATENCY), ..Experiment::default() };
         let interval = second_of(node_drift);
         let crashes = crash("each", &between(10.0, 10.0 + 4.0 * interval));
         let lines = runs(10, 0.0, 30.0) + &clocks(node_drift, monitor_drift) + &crashes;
         let times = detection_times(&experiment.run(1000, &lines));
-        sheet.case(parameters!(node_drift, monitor_drift));
+        answers.case(parameters!(node_drift, monitor_drift));
         let known = TIMEOUT * second_of(monitor_drift) + LATENCY - interval / 2.0;
-        sheet.mean("mean detection time (s)", known, interval / 12f64.sqrt(), &times);
+        answers.mean("mean detection time (s)", known, interval / 12f64.sqrt(), &times);
     }
-    sheet.close();
+    answers.close();
 }

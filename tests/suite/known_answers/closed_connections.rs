@@ -1,9 +1,9 @@
 //! Detection by closed connections: a process dies, its host closes the connections, and the observer is told
 //! after one latency, or later if the message is lost and sent again.
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{Constant, Uniform};
 use super::experiment::{Experiment, between, crash, detection_times, runs, s, timeout_detector};
-use super::sheet::Sheet;
 
 const LATENCY: f64 = 0.01;
 const TCP: &str = "network.transport = 'tcp'\nnetwork.rto = '100ms'\nnetwork.on_disconnect = 'suspect'\n";
@@ -23,19 +23,19 @@ fn times(seed: u64, loss: f64, lines: &str) -> Vec<f64> {
 #[test]
 fn a_closed_connection_is_detected_after_one_tcp_latency() {
     const RTO: f64 = 0.1;
-    let mut sheet = Sheet::new("closed-connections");
+    let mut answers = AnswerTable::new("closed-connections");
     for (seed, loss) in (1..).zip([0.0, 0.05, 0.2]) {
         let times = times(seed, loss, "");
-        sheet.case(parameters!(loss));
+        answers.case(parameters!(loss));
         let at_once = times.iter().filter(|time| **time < LATENCY + 1e-4).count();
-        sheet.share("share detected after one latency", 1.0 - loss, at_once, times.len());
+        answers.share("share detected after one latency", 1.0 - loss, at_once, times.len());
         let extra = RTO * loss / (1.0 - 2.0 * loss);
         // The variance is finite only for a loss below a quarter.
         let squares = (1.0 - loss) / (1.0 - 4.0 * loss) - 2.0 * (1.0 - loss) / (1.0 - 2.0 * loss) + 1.0;
         let sd = (RTO * RTO * squares - extra * extra).max(1e-18).sqrt();
-        sheet.mean("mean detection time (s)", LATENCY + extra, sd, &times);
+        answers.mean("mean detection time (s)", LATENCY + extra, sd, &times);
     }
-    sheet.close();
+    answers.close();
 }
 
 #[test]

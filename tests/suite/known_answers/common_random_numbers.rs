@@ -5,9 +5,9 @@ use hbsim::metrics::IntervalMethod;
 use hbsim::output::ComparedScenario;
 use hbsim::statistics::ComparisonEstimate;
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Exponential;
 use super::experiment::{Experiment, misses_detector, runs, simulate, timeout_detector};
-use super::sheet::Sheet;
 
 const RUNS: u32 = 400;
 
@@ -27,7 +27,7 @@ fn width(difference: ComparisonEstimate) -> f64 {
 /// variance_ratio = variance of the difference with different seeds / variance with the same seeds.
 #[test]
 fn variance_ratio_of_paired_comparisons() {
-    let mut sheet = Sheet::new("common-random-numbers");
+    let mut answers = AnswerTable::new("common-random-numbers");
     let reference = scenario(6301, timeout_detector(2.5));
     let same_seed = scenario(6301, misses_detector(3)).differences(&reference);
     let other_seed = scenario(6302, misses_detector(3)).differences(&reference);
@@ -48,13 +48,13 @@ fn variance_ratio_of_paired_comparisons() {
                     found.difference.expect("a value")
                 },
             );
-        sheet.case(metric);
+        answers.case(metric);
         let known = libm::pow(width(unpaired) / width(paired), 2.0);
         let reported = paired.variance_ratio.expect("the runs differ");
         assert!(reported > 1.0, "{metric}: {reported}");
         // Each variance has a relative standard error of √(2 / (runs − 1)).
         let allowed = known * 4.0 * (4.0 / f64::from(RUNS - 1)).sqrt();
-        sheet.within(
+        answers.within(
             "variance ratio",
             known,
             reported,
@@ -64,7 +64,7 @@ fn variance_ratio_of_paired_comparisons() {
         // Half the width of an interval is two standard errors, so the width is four.
         let (difference, allowed) = (paired.estimate.value, libm::hypot(width(paired), width(unpaired)));
         let limits = (difference - allowed, difference + allowed);
-        sheet.within("difference", unpaired.estimate.value, difference, limits, RUNS as usize);
+        answers.within("difference", unpaired.estimate.value, difference, limits, RUNS as usize);
     }
-    sheet.close();
+    answers.close();
 }

@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 
 use hbsim::engine::outcome::run_outcome::WrongOpinionEnd;
-use hbsim::engine::time::Span;
 use hbsim::metrics::{RunRecord, find_estimate, summarise};
+use hbsim::units::time::Span;
 
+use super::answer_table::AnswerTable;
 use super::experiment::{Experiment, between, crash, detection_times, runs};
-use super::sheet::Sheet;
 
 const NODES: u32 = 2000;
 const RUNS: u32 = 25;
@@ -61,42 +61,42 @@ fn signed_times(run: &RunRecord) -> Vec<f64> {
 
 impl Crashes {
     /// Compares the mean with the known one. `sd` is the known standard deviation of a detection time.
-    pub(super) fn compare_mean(&self, sheet: &mut Sheet, known: f64, sd: f64) {
-        sheet.estimate("mean detection time (s)", known, self.mean, sd, self.times.len());
+    pub(super) fn compare_mean(&self, answers: &mut AnswerTable, known: f64, sd: f64) {
+        answers.estimate("mean detection time (s)", known, self.mean, sd, self.times.len());
     }
 
     /// The same, where the time is negative for nodes that were already declared dead.
-    pub(super) fn compare_signed_mean(&self, sheet: &mut Sheet, known: f64, sd: f64) {
+    pub(super) fn compare_signed_mean(&self, answers: &mut AnswerTable, known: f64, sd: f64) {
         let quantity = "mean detection time (s), negative if already declared dead";
-        sheet.mean(quantity, known, sd, &self.signed);
+        answers.mean(quantity, known, sd, &self.signed);
     }
 
     /// Compares the share of nodes that were not already declared dead.
-    pub(super) fn compare_share_not_declared(&self, sheet: &mut Sheet, known: f64) {
+    pub(super) fn compare_share_not_declared(&self, answers: &mut AnswerTable, known: f64) {
         let hits = self.times.iter().filter(|time| **time > 0.0).count();
-        sheet.share("share not already declared dead", known, hits, self.times.len());
+        answers.share("share not already declared dead", known, hits, self.times.len());
     }
 
-    pub(super) fn compare_quantiles(&self, sheet: &mut Sheet, levels: &[f64], known: &[f64]) {
+    pub(super) fn compare_quantiles(&self, answers: &mut AnswerTable, levels: &[f64], known: &[f64]) {
         for (level, known) in levels.iter().zip(known) {
-            sheet.quantile(*level, *known, &self.times);
+            answers.quantile(*level, *known, &self.times);
         }
     }
 
     /// Compares the longest time with a bound that none may exceed. Times are uniform over a `cycle`, so some
     /// must be close to the bound.
-    pub(super) fn compare_max(&self, sheet: &mut Sheet, bound: f64, cycle: f64) {
+    pub(super) fn compare_max(&self, answers: &mut AnswerTable, bound: f64, cycle: f64) {
         let (longest, count) = (self.longest(), self.times.len());
         // The known answers have seven digits. The distance to the bound is exponential.
         let distance = cycle * libm::log(32_000.0) / count as f64;
         let limits = (longest - 1e-6 * bound, longest + distance);
-        sheet.within("max detection time (s)", bound, longest, limits, count);
+        answers.within("max detection time (s)", bound, longest, limits, count);
     }
 
     /// Compares the longest time with a bound that none may exceed, and that none needs to reach.
-    pub(super) fn compare_bound(&self, sheet: &mut Sheet, bound: f64) {
+    pub(super) fn compare_bound(&self, answers: &mut AnswerTable, bound: f64) {
         let limits = (self.longest() - 2e-9, f64::INFINITY);
-        sheet.within("max detection time (s)", bound, self.longest(), limits, self.times.len());
+        answers.within("max detection time (s)", bound, self.longest(), limits, self.times.len());
     }
 
     fn longest(&self) -> f64 {

@@ -2,9 +2,9 @@
 //! shift δ after heartbeat i + 1 is sent. In a scenario this is a timeout of δ + η since the newest heartbeat
 //! was sent.
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{self, Constant, Exponential, LogNormal};
 use super::experiment::{Experiment, s, timeout_detector};
-use super::sheet::Sheet;
 use super::wrong_opinions::Expected;
 
 fn freshness(interval: f64, shift: f64) -> String {
@@ -41,17 +41,17 @@ fn horizon(interval: f64, recurrence: f64) -> f64 {
 /// / η, with x from 0 to η.
 #[test]
 fn wrong_opinions() {
-    let mut sheet = Sheet::new("freshness");
+    let mut answers = AnswerTable::new("freshness");
     for (seed, row) in (8101..).zip(WRONG_OPINIONS) {
         let (interval, shift, loss, latency, recurrence, duration, accuracy) = row;
         let detector = freshness(interval, shift);
         let experiment = Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
         let sample = experiment.wrong_opinions("", shift + 20.0 * interval, horizon(interval, recurrence));
-        sheet.case(parameters!(interval, shift, loss, latency));
+        answers.case(parameters!(interval, shift, loss, latency));
         let (rate, accuracy) = (1.0 / recurrence, Some(accuracy));
-        sample.compare(&mut sheet, &Expected { rate, duration, accuracy, ..Expected::default() });
+        sample.compare(&mut answers, &Expected { rate, duration, accuracy, ..Expected::default() });
     }
-    sheet.close();
+    answers.close();
 }
 
 /// interval, shift, loss, latency; mean and standard deviation of the detection time
@@ -66,16 +66,16 @@ const DETECTION: [(f64, f64, f64, Distribution, f64, f64); 4] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn detection_time() {
-    let mut sheet = Sheet::new("freshness-detection");
+    let mut answers = AnswerTable::new("freshness-detection");
     for (seed, (interval, shift, loss, latency, mean, sd)) in (8301..).zip(DETECTION) {
         let detector = freshness(interval, shift);
         let experiment = Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
         let crashes = experiment.crashes(20, shift + 10.0);
-        sheet.case(parameters!(interval, shift, loss, latency));
-        crashes.compare_mean(&mut sheet, mean, sd);
-        crashes.compare_bound(&mut sheet, shift + interval);
+        answers.case(parameters!(interval, shift, loss, latency));
+        crashes.compare_mean(&mut answers, mean, sd);
+        crashes.compare_bound(&mut answers, shift + interval);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// cutoff, timeout; mean seconds between wrong opinions, their mean duration, accuracy
@@ -100,17 +100,17 @@ const CUTOFF: [(f64, f64, f64, f64, f64); 14] = [
 /// with the loss p + (1 − p) P(D > c) and the distribution of latencies up to c.
 #[test]
 fn timeout_with_a_cutoff() {
-    let mut sheet = Sheet::new("freshness-cutoff");
+    let mut answers = AnswerTable::new("freshness-cutoff");
     for (seed, (cutoff, timeout, recurrence, duration, accuracy)) in (8401..).zip(CUTOFF) {
         let detector = format!("{}, cutoff = {}", timeout_detector(timeout), s(cutoff));
         let (latency, loss) = (Exponential(0.02), 0.01);
         let experiment = Experiment { seed, detector, latency, loss, ..Experiment::default() };
-        sheet.case(parameters!(cutoff, timeout, loss, latency));
+        answers.case(parameters!(cutoff, timeout, loss, latency));
         let (rate, accuracy) = (1.0 / recurrence, Some(accuracy));
         let expected = Expected { rate, duration, accuracy, ..Expected::default() };
-        experiment.wrong_opinions("", 20.0, horizon(1.0, recurrence)).compare(&mut sheet, &expected);
+        experiment.wrong_opinions("", 20.0, horizon(1.0, recurrence)).compare(&mut answers, &expected);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// The configuration procedure of the paper gives the longest interval that meets three requirements. For a
@@ -123,10 +123,10 @@ fn the_calculated_interval_meets_the_requirements() {
     let (interval, loss, latency) = (1.634897, 0.05, Exponential(0.05));
     let detector = freshness(interval, DETECTION - interval);
     let experiment = Experiment { seed: 8501, interval, detector, latency, loss, ..Experiment::default() };
-    let mut sheet = Sheet::new("freshness-configuration");
-    sheet.case(parameters!(interval, loss, latency));
+    let mut answers = AnswerTable::new("freshness-configuration");
+    answers.case(parameters!(interval, loss, latency));
     let expected = Expected { rate: 1.0 / RECURRENCE, duration: 0.475_078, ..Expected::default() };
-    experiment.wrong_opinions("", 20.0 * interval, 25.0 * RECURRENCE).compare(&mut sheet, &expected);
-    experiment.crashes(20, DETECTION + 10.0).compare_bound(&mut sheet, DETECTION);
-    sheet.close();
+    experiment.wrong_opinions("", 20.0 * interval, 25.0 * RECURRENCE).compare(&mut answers, &expected);
+    experiment.crashes(20, DETECTION + 10.0).compare_bound(&mut answers, DETECTION);
+    answers.close();
 }

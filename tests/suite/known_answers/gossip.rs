@@ -9,12 +9,12 @@ use hbsim::metrics::RunRecord;
 use hbsim::runner::ScenarioRunner;
 use hbsim::scenario::Scenario;
 
+use super::answer_table::AnswerTable;
 use super::calculations::gossip_reference::Gossip;
 use super::calculations::push_rounds::PushRounds;
 use super::calculations::random::{SplitMix, mean_and_error};
 use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, between, crash, runs, s, timeout_detector};
-use super::sheet::Sheet;
 
 /// Longer than any heartbeat takes to spread.
 const TIMEOUT: f64 = 30.0;
@@ -58,7 +58,7 @@ const ALIGNED: [(usize, usize, f64); 9] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn gossip_with_aligned_rounds() {
-    let mut sheet = Sheet::new("gossip");
+    let mut answers = AnswerTable::new("gossip");
     for (seed, &(members, fanout, loss)) in (2101..).zip(&ALIGNED) {
         let topology = format!("fanout = {fanout}, phase = 'aligned'");
         let experiment = experiment(seed, &topology, LATENCY, loss);
@@ -68,14 +68,14 @@ fn gossip_with_aligned_rounds() {
         let chain = PushRounds { members, fanout, loss };
         let others = members - 1;
         let last_round = chain.informed_by_one(others);
-        sheet.case(parameters!(members, fanout, loss));
+        answers.case(parameters!(members, fanout, loss));
         for (which, enough) in [(0, others / 2 + 1), (1, others)] {
             let (mean, sd) = chain.rounds_until(&last_round, enough);
             let found: Vec<f64> = times.iter().map(|times| rounds(times[which])).collect();
-            sheet.mean(&format!("mean rounds until {enough} have received it"), mean + 1.0, sd, &found);
+            answers.mean(&format!("mean rounds until {enough} have received it"), mean + 1.0, sd, &found);
         }
     }
-    sheet.close();
+    answers.close();
 }
 
 /// members, exchange, fanout, latency
@@ -91,7 +91,7 @@ const RANDOM_PHASES: [(usize, &str, usize, f64); 5] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn gossip_with_random_phases() {
-    let mut sheet = Sheet::new("gossip-random-phases");
+    let mut answers = AnswerTable::new("gossip-random-phases");
     for (seed, &(members, exchange, fanout, latency)) in (2201..).zip(&RANDOM_PHASES) {
         let topology = format!("exchange = '{exchange}', fanout = {fanout}");
         let experiment = experiment(seed, &topology, latency, 0.0);
@@ -100,10 +100,10 @@ fn gossip_with_random_phases() {
         let reference = Gossip { members, fanout, push_pull: exchange == "push-pull", latency };
         let mut random = SplitMix(seed);
         let known: Vec<f64> = (0..4000).map(|_| reference.time_until_all(&mut random)).collect();
-        sheet.case(parameters!(members, exchange, fanout, latency));
-        sheet.two_means("mean time until all have received it (s)", mean_and_error(&known), &found);
+        answers.case(parameters!(members, exchange, fanout, latency));
+        answers.two_means("mean time until all have received it (s)", mean_and_error(&known), &found);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// Tables store 16 bits of each counter and of each arrival's number. Both run out after 65,536 rounds.

@@ -9,9 +9,9 @@ use std::collections::BTreeMap;
 use hbsim::engine::outcome::run_outcome::WrongOpinionEnd;
 use hbsim::metrics::RunRecord;
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, misses_detector, pull, runs};
-use super::sheet::Sheet;
 
 const INTERVAL: f64 = 10.0;
 const PROBE_TIMEOUT: f64 = 2.0;
@@ -117,22 +117,22 @@ const COUNTERS: [(f64, u32, u32, f64, f64, u64); 6] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn checks_until_marked_down_and_up() {
-    let mut sheet = Sheet::new("health-checks");
+    let mut answers = AnswerTable::new("health-checks");
     for (seed, &(failure, fall, rise, reset, decrement, checks)) in (3101..).zip(&COUNTERS) {
         for (offset, on_success, until_down) in [(0, "reset", reset), (50, "decrement", decrement)] {
             let records = Counter { fall, rise, on_success }.simulate(seed + offset, failure, checks, 40);
             let nodes = records.iter().flat_map(changes);
             let nodes: Vec<Periods> = nodes.map(|(_, changes)| Periods::of(&changes, checks)).collect();
-            sheet.case(parameters!(failure, fall, rise, on_success));
-            sheet.ratio("checks until down", until_down, &nodes, |node| (node.up, node.falls));
+            answers.case(parameters!(failure, fall, rise, on_success));
+            answers.ratio("checks until down", until_down, &nodes, |node| (node.up, node.falls));
             let all = libm::pow(1.0 - failure, f64::from(rise));
             let until_up = (1.0 - all) / (failure * all);
-            sheet.ratio("checks until up", until_up, &nodes, |node| (node.down, node.rises));
+            answers.ratio("checks until up", until_up, &nodes, |node| (node.down, node.rises));
             let share = until_up / (until_down + until_up);
-            sheet.ratio("share of time down", share, &records, |run| (run.wrong_s(), run.pair_s()));
+            answers.ratio("share of time down", share, &records, |run| (run.wrong_s(), run.pair_s()));
         }
     }
-    sheet.close();
+    answers.close();
 }
 
 /// Whether a message is lost depends on its link and its time only, so the same checks fail under all

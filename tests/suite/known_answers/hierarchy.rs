@@ -3,8 +3,8 @@
 
 use hbsim::metrics::RunRecord;
 
+use super::answer_table::AnswerTable;
 use super::experiment::{between, crash, detection_times, read, runs, s, simulate};
-use super::sheet::Sheet;
 
 /// A scenario with coordinators that are nodes of their own.
 struct Hierarchy {
@@ -70,16 +70,16 @@ const CLUSTERS: [(u32, u32, (f64, f64)); 5] = [
 #[test]
 fn messages_per_second() {
     const HORIZON: f64 = 60.0;
-    let mut sheet = Sheet::new("hierarchy-messages");
+    let mut answers = AnswerTable::new("hierarchy-messages");
     for (members, regions, intervals) in CLUSTERS {
         let run = Hierarchy::of(members, regions, intervals).run(&runs(1, 20.0, HORIZON)).remove(0);
         let [heartbeats, reports] = [0, 1].map(|kind| run.traffic.sent[kind] as f64 / HORIZON);
-        sheet.case(parameters!(members, regions, intervals));
-        sheet.exact("heartbeats per second", f64::from(members) / intervals.0, heartbeats);
-        sheet.exact("reports per second", f64::from(regions) / intervals.1, reports);
+        answers.case(parameters!(members, regions, intervals));
+        answers.exact("heartbeats per second", f64::from(members) / intervals.0, heartbeats);
+        answers.exact("reports per second", f64::from(regions) / intervals.1, reports);
         assert_eq!(run.sent(), run.traffic.sent[0] + run.traffic.sent[1], "no other messages");
     }
-    sheet.close();
+    answers.close();
 }
 
 /// seconds between heartbeats and between reports, timeout, latency of both hops together, kind of report,
@@ -101,7 +101,7 @@ const DETECTION: [((f64, f64), f64, f64, &str, f64, (f64, f64)); 4] = [
 #[ignore = "long: run by .ci/nightly"]
 fn detection_time_of_the_global_monitor() {
     const MEMBERS: u32 = 1000;
-    let mut sheet = Sheet::new("hierarchy-detection");
+    let mut answers = AnswerTable::new("hierarchy-detection");
     for (seed, (intervals, timeout, latency, uplink, loss, (mean, sd))) in (1..).zip(DETECTION) {
         // Only the sum of both hops matters.
         let latency = latency / 2.0;
@@ -118,16 +118,16 @@ fn detection_time_of_the_global_monitor() {
             (coordinator > 0.0 && global > coordinator).then_some((global, global - coordinator))
         });
         let (times, report_times): (Vec<f64>, Vec<f64>) = crashes.unzip();
-        sheet.case(format!("{}{uplink}", parameters!(intervals, timeout, latency, loss)).replace('\'', ""));
+        answers.case(format!("{}{uplink}", parameters!(intervals, timeout, latency, loss)).replace('\'', ""));
         if loss == 0.0 {
-            sheet.mean("mean detection time (s)", mean, sd, &times);
+            answers.mean("mean detection time (s)", mean, sd, &times);
         }
         let report_mean = mean - (timeout + latency - local / 2.0);
         let report_sd = (sd * sd - local * local / 12.0).max(0.0).sqrt();
         let quantity = "mean time from coordinator to global monitor (s)";
-        sheet.mean(quantity, report_mean, report_sd, &report_times);
+        answers.mean(quantity, report_mean, report_sd, &report_times);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// r00000 has 50 members, r00001 has 30. The coordinator of r00000 crashes at 60.5 s, its member n0 at 61 s.
@@ -145,21 +145,21 @@ fn a_region_is_unmonitored_while_its_coordinator_is_down() {
     /// knows.
     const TIMEOUT_AND_REPORT: f64 = 3.0 + 1e-9 + 0.001;
     let detection = |run: RunRecord| detection_times(&[run])[0];
-    let mut sheet = Sheet::new("hierarchy-coordinator-crash");
+    let mut answers = AnswerTable::new("hierarchy-coordinator-crash");
 
     // The timeout for n0 counts from the restart of the coordinator.
     let run = after_a_coordinator_crash("", "for = '45s'\n");
-    sheet.case("one coordinator, down for 45 s");
-    sheet.exact("unmonitored time of all members (s)", 50.0 * 45.0, run.unmonitored_s());
-    sheet.exact("detection time (s)", 105.5 + TIMEOUT_AND_REPORT - 61.0, detection(run));
+    answers.case("one coordinator, down for 45 s");
+    answers.exact("unmonitored time of all members (s)", 50.0 * 45.0, run.unmonitored_s());
+    answers.exact("detection time (s)", 105.5 + TIMEOUT_AND_REPORT - 61.0, detection(run));
 
     let standby = ", coordinators = 2, takeover_timeout = '3s', election_delay = '500ms'";
     let run = after_a_coordinator_crash(standby, "");
     // The standby received the last message of the active coordinator at 60.001 s.
     let takes_over = 60.001 + 3.0 + 1e-9 + 0.5;
-    sheet.case("two coordinators, takeover_timeout 3 s, election_delay 0.5 s");
-    sheet.exact("unmonitored time of all members (s)", 50.0 * (takes_over - 60.5), run.unmonitored_s());
-    sheet.exact("wrong opinions", 0.0, run.outcome.wrong_opinions_total() as f64);
-    sheet.exact("detection time (s)", takes_over + TIMEOUT_AND_REPORT - 61.0, detection(run));
-    sheet.close();
+    answers.case("two coordinators, takeover_timeout 3 s, election_delay 0.5 s");
+    answers.exact("unmonitored time of all members (s)", 50.0 * (takes_over - 60.5), run.unmonitored_s());
+    answers.exact("wrong opinions", 0.0, run.outcome.wrong_opinions_total() as f64);
+    answers.exact("detection time (s)", takes_over + TIMEOUT_AND_REPORT - 61.0, detection(run));
+    answers.close();
 }

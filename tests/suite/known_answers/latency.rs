@@ -2,9 +2,9 @@
 
 use hbsim::engine::traits::Latency;
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{self, LogNormal};
 use super::experiment::{Experiment, timeout_detector};
-use super::sheet::Sheet;
 
 /// interval, timeout, latency
 const LATENCY_ONLY: [(f64, f64, Distribution); 2] =
@@ -17,7 +17,7 @@ const LATENCY_ONLY: [(f64, f64, Distribution); 2] =
 #[test]
 fn wrong_opinions_without_packet_loss() {
     const STEPS: u32 = 100_000;
-    let mut sheet = Sheet::new("latency");
+    let mut answers = AnswerTable::new("latency");
     for (seed, (interval, timeout, latency)) in (1001..).zip(LATENCY_ONLY) {
         let detector = timeout_detector(timeout);
         let experiment = Experiment { seed, interval, detector, latency, ..Experiment::default() };
@@ -32,11 +32,11 @@ fn wrong_opinions_without_packet_loss() {
         };
         let at = |step: u32| distribution.quantile((f64::from(step) + 0.5) / f64::from(STEPS));
         let known = (0..STEPS).map(|step| all_late(at(step))).sum::<f64>() / f64::from(STEPS);
-        sheet.case(parameters!(interval, timeout, latency));
+        answers.case(parameters!(interval, timeout, latency));
         let sample = experiment.wrong_opinions("", timeout + 20.0 * interval, 40_000.0 * interval);
-        sample.compare_per_heartbeat(&mut sheet, known);
+        sample.compare_per_heartbeat(&mut answers, known);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// loss; wrong opinions per heartbeat received, mean hours between wrong opinions
@@ -47,16 +47,16 @@ const WITH_LOSS: [(f64, f64, f64); 2] = [(0.1, 5.5e-05, 11.22334), (0.05, 3.2812
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn wrong_opinions_with_a_loss_of_5_and_10_percent() {
-    let mut sheet = Sheet::new("latency-packet-loss");
+    let mut answers = AnswerTable::new("latency-packet-loss");
     for &(loss, per_heartbeat, hours) in &WITH_LOSS {
         let (detector, latency) = (timeout_detector(10.0), LogNormal(0.05, 0.02));
         let experiment =
             Experiment { seed: 1011, interval: 2.0, detector, latency, loss, ..Experiment::default() };
         // About a thousand wrong opinions in 40 runs.
         let sample = experiment.wrong_opinions("", 60.0, hours * 3600.0 * 25.0);
-        sheet.case(format!("interval=2 timeout=10 loss={loss} latency={latency:?}"));
-        sample.compare_per_heartbeat(&mut sheet, per_heartbeat);
-        sheet.rate("hours between wrong opinions", hours, 1.0 / sample.rate / 3600.0, sample.count());
+        answers.case(format!("interval=2 timeout=10 loss={loss} latency={latency:?}"));
+        sample.compare_per_heartbeat(&mut answers, per_heartbeat);
+        answers.rate("hours between wrong opinions", hours, 1.0 / sample.rate / 3600.0, sample.count());
     }
-    sheet.close();
+    answers.close();
 }

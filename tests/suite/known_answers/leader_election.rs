@@ -3,9 +3,9 @@
 use hbsim::engine::outcome::run_outcome::Leadership;
 use hbsim::metrics::RunRecord;
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{Constant, Uniform};
 use super::experiment::{Experiment, between, crash, runs, s, timeout_detector};
-use super::sheet::Sheet;
 
 /// A leader, with election timeouts between these two. The detector is used for wrong opinions only.
 fn experiment(seed: u64, interval: f64, (min, max): (f64, f64), latency: f64, more: &str) -> Experiment {
@@ -36,7 +36,7 @@ const FIRST_FOLLOWER: [(f64, f64, u32, f64); 5] = [
 fn the_first_of_several_followers_detects_the_crash() {
     const CRASHES: u32 = 100;
     const RUNS: u32 = 80;
-    let mut sheet = Sheet::new("leader-detection");
+    let mut answers = AnswerTable::new("leader-detection");
     for (seed, (interval, timeout, followers, latency)) in (1301..).zip(FIRST_FOLLOWER) {
         // Enough for an election, for the restart of the old leader, and for all to follow the new one. Each
         // crash affects another leader, whose heartbeats have another phase.
@@ -55,12 +55,12 @@ fn the_first_of_several_followers_detects_the_crash() {
         let mean = latency - interval / 2.0 + timeout * (1.0 + 1.0 / (n + 1.0));
         let variance =
             interval * interval / 12.0 + timeout * timeout * n / ((n + 1.0) * (n + 1.0) * (n + 2.0));
-        sheet.case(parameters!(interval, timeout, followers, latency));
-        sheet.mean("mean time to the first detection (s)", mean, variance.sqrt(), &times);
+        answers.case(parameters!(interval, timeout, followers, latency));
+        answers.mean("mean time to the first detection (s)", mean, variance.sqrt(), &times);
         let squares: Vec<f64> = times.iter().map(|time| (time - mean) * (time - mean)).collect();
-        sheet.sample_mean("variance (s²)", variance, &squares);
+        answers.sample_mean("variance (s²)", variance, &squares);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// interval, minimum election timeout (the maximum is twice as long), latency
@@ -70,7 +70,7 @@ const CHECK_QUORUM: [(f64, f64, f64); 3] = [(0.1, 1.0, 0.02), (1.0, 3.0, 0.05), 
 /// steps down T + L − U after the crash: T + L − η/2 on average, and always within an interval.
 #[test]
 fn an_isolated_leader_steps_down_after_the_election_timeout() {
-    let mut sheet = Sheet::new("leader-check-quorum");
+    let mut answers = AnswerTable::new("leader-check-quorum");
     for (seed, (interval, timeout, latency)) in (1351..).zip(CHECK_QUORUM) {
         let experiment =
             experiment(seed, interval, (timeout, 2.0 * timeout), latency, ", check_quorum = true");
@@ -89,12 +89,12 @@ fn an_isolated_leader_steps_down_after_the_election_timeout() {
             }));
         }
         assert!(steps_down.len() > 1200, "one of three leads: {}", steps_down.len());
-        sheet.case(parameters!(interval, timeout, latency));
+        answers.case(parameters!(interval, timeout, latency));
         let (quantity, max) = ("time until the leader steps down (s)", timeout + latency);
-        sheet.mean(&format!("mean {quantity}"), max - interval / 2.0, interval / 12f64.sqrt(), &steps_down);
-        sheet.bounds(quantity, (max - interval, max), &steps_down);
+        answers.mean(&format!("mean {quantity}"), max - interval / 2.0, interval / 12f64.sqrt(), &steps_down);
+        answers.bounds(quantity, (max - interval, max), &steps_down);
     }
-    sheet.close();
+    answers.close();
 }
 
 #[test]
@@ -132,7 +132,7 @@ fn followers_count_only_replies_of_the_leader() {
     // The probability that one follower still waits at this time after the crash.
     let waits =
         |time: f64| mean(0.0, INTERVAL, |reply_age| ((max - time - reply_age) / (max - min)).clamp(0.0, 1.0));
-    let mut sheet = Sheet::new("leader-heartbeats-of-all");
+    let mut answers = AnswerTable::new("leader-heartbeats-of-all");
     for (seed, nodes) in [(4901, 3), (4902, 7)] {
         let all_wait = |time: f64| libm::pow(waits(time), f64::from(nodes - 1));
         let first = min - INTERVAL;
@@ -141,8 +141,8 @@ fn followers_count_only_replies_of_the_leader() {
         let experiment = experiment(seed, INTERVAL, TIMEOUT, 0.0001, more);
         let lines = runs(2000, 0.0, 60.0) + &crash("leader", &between(40.0, 42.0));
         let times = first_detections(&experiment.run(nodes, &lines));
-        sheet.case(parameters!(nodes));
-        sheet.sample_mean("mean time to the first detection (s)", known, &times);
+        answers.case(parameters!(nodes));
+        answers.sample_mean("mean time to the first detection (s)", known, &times);
     }
-    sheet.close();
+    answers.close();
 }

@@ -1,10 +1,10 @@
 //! Number of messages.
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;
 use super::experiment::{
     Experiment, crash, misses_detector, pull, push, push_acknowledged, push_aligned, runs, s,
 };
-use super::sheet::Sheet;
 
 /// The messages that are sent in `horizon` seconds after a warm-up.
 fn sent(topology: String, nodes: u32, interval: f64, warmup: f64, horizon: f64) -> f64 {
@@ -20,7 +20,7 @@ const CLUSTERS: [(u32, f64); 7] =
 /// N/η messages per second if nodes send heartbeats, 2N/η if these are acknowledged or if nodes are probed.
 #[test]
 fn messages_per_second() {
-    let mut sheet = Sheet::new("messages");
+    let mut answers = AnswerTable::new("messages");
     for (nodes, interval) in CLUSTERS {
         for (design, topology, per_interval) in [
             ("heartbeats", push(), 1.0),
@@ -29,11 +29,11 @@ fn messages_per_second() {
         ] {
             let horizon = 60.0 * interval;
             let simulated = sent(topology, nodes, interval, 10.0 * interval, horizon) / horizon;
-            sheet.case(parameters!(design, nodes, interval));
-            sheet.exact("messages per second", per_interval * f64::from(nodes) / interval, simulated);
+            answers.case(parameters!(design, nodes, interval));
+            answers.exact("messages per second", per_interval * f64::from(nodes) / interval, simulated);
         }
     }
-    sheet.close();
+    answers.close();
 }
 
 /// ⌊duration/η⌋ + 1 heartbeats of each node that starts at 0 s: the last one may fall on the end of the run.

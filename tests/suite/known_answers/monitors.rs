@@ -1,12 +1,12 @@
 //! Several monitors: how often a quorum of them is wrong, and how long nodes are unmonitored until a standby
 //! takes over.
 
-use hbsim::engine::time::Time;
 use hbsim::metrics::RunRecord;
+use hbsim::units::time::Time;
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, between, crash, runs, s, timeout_detector};
-use super::sheet::Sheet;
 
 /// Seconds in which at least `quorum` monitors had declared the only node dead.
 fn quorum_s(run: &RunRecord, quorum: u32) -> f64 {
@@ -24,10 +24,10 @@ fn quorum_s(run: &RunRecord, quorum: u32) -> f64 {
 }
 
 /// Compares the share of time in which at least `quorum` of several monitors are wrong.
-fn compare_quorum(sheet: &mut Sheet, experiment: &Experiment, quorum: u32, known: f64) {
+fn compare_quorum(answers: &mut AnswerTable, experiment: &Experiment, quorum: u32, known: f64) {
     const HORIZON: f64 = 4000.0;
     let records = experiment.run(1, &runs(200, 20.0, HORIZON));
-    sheet.ratio("share of time with a quorum", known, &records, |run| (quorum_s(run, quorum), HORIZON));
+    answers.ratio("share of time with a quorum", known, &records, |run| (quorum_s(run, quorum), HORIZON));
 }
 
 /// monitors, quorum, share of time in which one monitor is wrong; share in which a quorum is
@@ -39,7 +39,7 @@ const PROBES: [(u32, u32, f64, f64); 4] =
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn a_quorum_of_monitors_that_probe() {
-    let mut sheet = Sheet::new("monitors-probes");
+    let mut answers = AnswerTable::new("monitors-probes");
     for (seed, &(monitors, quorum, each, known)) in (101..).zip(&PROBES) {
         // With a timeout of 1.5 intervals, one failed probe is enough half of the time, and otherwise it
         // takes two: q = (f + f²) / 2, where f is the probability that a probe or its reply is lost.
@@ -48,10 +48,10 @@ fn a_quorum_of_monitors_that_probe() {
         let topology = format!("kind = 'pull', monitors = {monitors}, quorum = {quorum}");
         let (detector, latency) = (timeout_detector(1.5), Constant(0.001));
         let experiment = Experiment { seed, interval: 1.0, topology, detector, latency, loss };
-        sheet.case(parameters!(monitors, quorum, each));
-        compare_quorum(&mut sheet, &experiment, quorum, known);
+        answers.case(parameters!(monitors, quorum, each));
+        compare_quorum(&mut answers, &experiment, quorum, known);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// timeout, loss, monitors, quorum; share of time in which a quorum is wrong
@@ -68,15 +68,15 @@ const HEARTBEATS: [(f64, f64, u32, u32, f64); 4] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn a_quorum_of_monitors_that_receive_heartbeats() {
-    let mut sheet = Sheet::new("monitors-heartbeats");
+    let mut answers = AnswerTable::new("monitors-heartbeats");
     for (seed, (timeout, loss, monitors, quorum, known)) in (201..).zip(HEARTBEATS) {
         let topology = format!("kind = 'centralized', monitors = {monitors}, quorum = {quorum}");
         let (detector, latency) = (timeout_detector(timeout), Constant(0.001));
         let experiment = Experiment { seed, interval: 1.0, topology, detector, latency, loss };
-        sheet.case(parameters!(timeout, loss, monitors, quorum));
-        compare_quorum(&mut sheet, &experiment, quorum, known);
+        answers.case(parameters!(timeout, loss, monitors, quorum));
+        compare_quorum(&mut answers, &experiment, quorum, known);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// interval, takeover_timeout, election_delay, latency
@@ -88,7 +88,7 @@ const STANDBY: [(f64, f64, f64, f64); 4] =
 #[test]
 fn nodes_are_unmonitored_until_a_standby_takes_over() {
     const NODES: u32 = 3;
-    let mut sheet = Sheet::new("monitors-standby");
+    let mut answers = AnswerTable::new("monitors-standby");
     for (seed, (interval, takeover_timeout, election_delay, latency)) in (901..).zip(STANDBY) {
         for kind in ["centralized", "pull"] {
             let topology = format!(
@@ -104,10 +104,10 @@ fn nodes_are_unmonitored_until_a_standby_takes_over() {
             let lines = runs(2000, 0.0, to + max + 10.0 * interval) + &crash("m0", &between(from, to));
             let records = experiment.run(NODES, &lines);
             let times: Vec<f64> = records.iter().map(|run| run.unmonitored_s() / f64::from(NODES)).collect();
-            sheet.case(parameters!(kind, interval, takeover_timeout, election_delay, latency));
-            sheet.mean("mean unmonitored time (s)", max - interval / 2.0, interval / 12f64.sqrt(), &times);
-            sheet.bounds("unmonitored time (s)", (max - interval, max), &times);
+            answers.case(parameters!(kind, interval, takeover_timeout, election_delay, latency));
+            answers.mean("mean unmonitored time (s)", max - interval / 2.0, interval / 12f64.sqrt(), &times);
+            answers.bounds("unmonitored time (s)", (max - interval, max), &times);
         }
     }
-    sheet.close();
+    answers.close();
 }

@@ -1,8 +1,8 @@
 //! Members that observe one another: crashed members that nobody is left to observe.
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, crash, runs, s, timeout_detector};
-use super::sheet::Sheet;
 
 /// nodes, observers of each, crashes at the same time, runs
 const CRASHES: [(u32, u32, u32, u32); 5] =
@@ -13,7 +13,7 @@ const CRASHES: [(u32, u32, u32, u32); 5] =
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn crashed_members_without_a_live_observer() {
-    let mut sheet = Sheet::new("observers");
+    let mut answers = AnswerTable::new("observers");
     for (seed, &(nodes, observers, crashes, replications)) in (2301..).zip(&CRASHES) {
         for observer_choice in ["ring", "random"] {
             let topology =
@@ -25,9 +25,9 @@ fn crashed_members_without_a_live_observer() {
                 experiment.run(nodes, &lines).iter().map(|run| run.pending() as f64).collect();
             let crashed = |observer: u32| f64::from(crashes - 1 - observer) / f64::from(nodes - 1 - observer);
             let known = f64::from(crashes) * (0..observers).map(crashed).product::<f64>();
-            sheet.case(parameters!(nodes, observers, crashes, observer_choice));
-            sheet.sample_mean("crashed members without a live observer", known, &undetected);
+            answers.case(parameters!(nodes, observers, crashes, observer_choice));
+            answers.sample_mean("crashed members without a live observer", known, &undetected);
         }
     }
-    sheet.close();
+    answers.close();
 }

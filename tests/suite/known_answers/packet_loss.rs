@@ -1,8 +1,8 @@
 //! Wrong opinions about living nodes because heartbeats are lost.
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{self, Constant, Exponential, LogNormal, Uniform};
 use super::experiment::{Experiment, misses_detector, push_aligned, s, timeout_detector};
-use super::sheet::Sheet;
 use super::wrong_opinions::Expected;
 
 /// Which silences exceed the timeout.
@@ -38,7 +38,7 @@ const CONSTANT_LATENCY: [(f64, f64, f64, Silence, f64, (f64, f64), f64, [f64; 3]
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn timeout_with_constant_latency() {
-    let mut sheet = Sheet::new("packet-loss");
+    let mut answers = AnswerTable::new("packet-loss");
     for (seed, row) in (801..).zip(CONSTANT_LATENCY) {
         let (interval, timeout, loss, silence, rate, (duration, sd), accuracy, good) = row;
         // The detector checks one nanosecond after the deadline. To check before a heartbeat that arrives
@@ -50,12 +50,12 @@ fn timeout_with_constant_latency() {
         let latency = Constant(0.01);
         let experiment = Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
         let sample = experiment.wrong_opinions("", timeout + 20.0 * interval, 300.0 / rate);
-        sheet.case(parameters!(interval, timeout, loss, silence));
+        answers.case(parameters!(interval, timeout, loss, silence));
         let (duration_sd, accuracy) = (Some(sd), Some(accuracy));
-        sample.compare(&mut sheet, &Expected { rate, duration, duration_sd, accuracy });
-        sample.compare_good_periods(&mut sheet, good[0], good[1], good[2]);
+        sample.compare(&mut answers, &Expected { rate, duration, duration_sd, accuracy });
+        sample.compare_good_periods(&mut answers, good[0], good[1], good[2]);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// interval, timeout, loss, latency; wrong opinions per heartbeat received and per second, their mean
@@ -76,19 +76,19 @@ const RANDOM_LATENCY: [(f64, f64, f64, Distribution, f64, f64, f64, f64); 8] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn timeout_with_random_latency() {
-    let mut sheet = Sheet::new("packet-loss-random-latency");
+    let mut answers = AnswerTable::new("packet-loss-random-latency");
     for (seed, row) in (901..).zip(RANDOM_LATENCY) {
         let (interval, timeout, loss, latency, per_heartbeat, rate, duration, accuracy) = row;
         let detector = timeout_detector(timeout);
         let experiment = Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
         let horizon = f64::max(300.0 / rate, 40_000.0 * interval);
         let sample = experiment.wrong_opinions("", timeout + 20.0 * interval, horizon);
-        sheet.case(parameters!(interval, timeout, loss, latency));
-        sample.compare_per_heartbeat(&mut sheet, per_heartbeat);
+        answers.case(parameters!(interval, timeout, loss, latency));
+        sample.compare_per_heartbeat(&mut answers, per_heartbeat);
         let expected = Expected { rate, duration, accuracy: Some(accuracy), ..Expected::default() };
-        sample.compare(&mut sheet, &expected);
+        sample.compare(&mut answers, &expected);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// interval, misses, loss, time from an arrival to the next tick; wrong opinions per second, mean and
@@ -106,16 +106,16 @@ const TICKS: [(f64, u32, f64, f64, f64, (f64, f64)); 4] = [
 #[ignore = "long: run by .ci/nightly"]
 fn misses_counted_by_ticks() {
     const LATENCY: f64 = 0.01;
-    let mut sheet = Sheet::new("packet-loss-ticks");
+    let mut answers = AnswerTable::new("packet-loss-ticks");
     for (seed, (interval, misses, loss, tick_after, rate, (duration, sd))) in (1601..).zip(TICKS) {
         // Heartbeats are sent at multiples of the interval and arrive one latency later.
         let phase = s(LATENCY + tick_after);
         let detector = format!("{}, count_by = 'ticks', phase = {phase}", misses_detector(misses));
         let (topology, latency) = (push_aligned(), Constant(LATENCY));
         let experiment = Experiment { seed, interval, topology, detector, latency, loss };
-        sheet.case(parameters!(interval, misses, loss, tick_after));
+        answers.case(parameters!(interval, misses, loss, tick_after));
         let expected = Expected { rate, duration, duration_sd: Some(sd), accuracy: None };
-        experiment.wrong_opinions("", 20.0 * interval, 250.0 / rate).compare(&mut sheet, &expected);
+        experiment.wrong_opinions("", 20.0 * interval, 250.0 / rate).compare(&mut answers, &expected);
     }
-    sheet.close();
+    answers.close();
 }

@@ -1,12 +1,12 @@
 //! Partitions: which messages they block, which wrong opinions they cause, and how long both sides act
 //! against each other.
 
-use hbsim::engine::time::{Span, Time};
 use hbsim::metrics::RunRecord;
+use hbsim::units::time::{Span, Time};
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, runs, s, timeout_detector};
-use super::sheet::Sheet;
 
 /// A detector acts one nanosecond after a deadline.
 const NANOSECOND: f64 = 1e-9;
@@ -62,16 +62,16 @@ const GROUPS: [&[u32]; 6] = [&[3, 2], &[250, 250], &[300, 200], &[1, 9], &[4, 3,
 /// others dead.
 #[test]
 fn pairs_that_a_partition_separates() {
-    let mut sheet = Sheet::new("partitions");
+    let mut answers = AnswerTable::new("partitions");
     for (seed, groups) in (5401..).zip(GROUPS) {
         let mesh = Mesh { groups, interval: 1.0, timeout: 3.0, latency: 0.0 };
-        sheet.case(parameters!(groups));
+        answers.case(parameters!(groups));
         let run = &mesh.run(seed, "", &runs(1, 0.0, 3.0), (1.3, 1.0))[0];
         let blocked = run.traffic.blocked[0] as f64;
-        sheet.exact("messages blocked in an interval", mesh.separated_pairs(), blocked);
+        answers.exact("messages blocked in an interval", mesh.separated_pairs(), blocked);
         if mesh.nodes() <= 128 {
             let run = &mesh.run(seed, "", &runs(1, 0.0, 6.0), (1.3, 10.0))[0];
-            sheet.exact("wrong opinions during a long partition", mesh.separated_pairs(), count(run));
+            answers.exact("wrong opinions during a long partition", mesh.separated_pairs(), count(run));
         }
         if mesh.nodes() <= 10 {
             let majority = mesh.nodes() / 2 + 1;
@@ -81,7 +81,7 @@ fn pairs_that_a_partition_separates() {
             assert_eq!(run.outcome.false_downtime_nanos > 0, has_majority, "{groups:?}");
         }
     }
-    sheet.close();
+    answers.close();
 }
 
 /// groups, interval, timeout, duration of the partition; wrong opinions, their mean duration; runs
@@ -99,7 +99,7 @@ const SHORT_PARTITIONS: [(&[u32], f64, f64, f64, f64, f64, u32); 5] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn wrong_opinions_during_a_partition() {
-    let mut sheet = Sheet::new("partitions-wrong-opinions");
+    let mut answers = AnswerTable::new("partitions-wrong-opinions");
     for (seed, row) in (5501..).zip(SHORT_PARTITIONS) {
         let (groups, interval, timeout, length, number, duration, replications) = row;
         for latency in [0.0, 0.2] {
@@ -111,21 +111,21 @@ fn wrong_opinions_during_a_partition() {
             let partition = length - latency;
             let lines = runs(replications, 0.0, from + length + timeout + 2.0 * interval);
             let records = mesh.run(seed, "", &lines, (from, partition));
-            sheet.case(parameters!(groups, interval, timeout, partition, latency));
+            answers.case(parameters!(groups, interval, timeout, partition, latency));
             // All pairs with the same sender are wrong together.
             let chance = number / mesh.separated_pairs();
             let squares = groups.iter().map(|size| size * (mesh.nodes() - size) * (mesh.nodes() - size));
             let variance = f64::from(squares.sum::<u32>()) * chance * (1.0 - chance);
             let counts: Vec<f64> = records.iter().map(count).collect();
-            sheet.mean("wrong opinions", number, variance.sqrt(), &counts);
+            answers.mean("wrong opinions", number, variance.sqrt(), &counts);
             let sums = |run: &RunRecord| {
                 let outcome = &run.outcome;
                 (outcome.ended_wrong_opinion_nanos as f64 / 1e9, outcome.wrong_opinions_ended as f64)
             };
-            sheet.ratio("duration (s)", duration, &records, sums);
+            answers.ratio("duration (s)", duration, &records, sums);
         }
     }
-    sheet.close();
+    answers.close();
 }
 
 /// Five nodes, separated into three and two from 10.5 to 30.5 s.
@@ -136,7 +136,7 @@ const PARTITION: (f64, f64) = (10.5, 20.0);
 /// after it at 31 s.
 #[test]
 fn both_sides_act_without_quorum_and_only_the_majority_with_it() {
-    let mut sheet = Sheet::new("split-brain");
+    let mut answers = AnswerTable::new("split-brain");
     let declared = 10.0 + FIVE.latency + FIVE.timeout + NANOSECOND;
     let trusted_again = 31.0 + FIVE.latency;
     // With a quorum, the nodes of a side first exchange their votes.
@@ -146,12 +146,12 @@ fn both_sides_act_without_quorum_and_only_the_majority_with_it() {
     {
         let topology = format!(", phase = 'aligned'{quorum}");
         let run = &FIVE.run(1, &topology, &runs(1, 0.0, 40.0), PARTITION)[0];
-        sheet.case(format!("groups=[3, 2]{quorum}"));
-        sheet.exact("wrong opinions", 12.0, count(run));
-        sheet.exact("split brain (s)", split_brain, run.split_brain_s());
-        sheet.exact("false downtime (s)", false_downtime, run.outcome.false_downtime_nanos as f64 / 1e9);
+        answers.case(format!("groups=[3, 2]{quorum}"));
+        answers.exact("wrong opinions", 12.0, count(run));
+        answers.exact("split brain (s)", split_brain, run.split_brain_s());
+        answers.exact("false downtime (s)", false_downtime, run.outcome.false_downtime_nanos as f64 / 1e9);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// Each node has its own phase. Split brain lasts from when both sides have declared a node of the other side

@@ -3,9 +3,9 @@
 use hbsim::engine::outcome::run_outcome::Cause;
 use hbsim::metrics::RunRecord;
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{self, Constant, Exponential, LogNormal, Toml, Uniform};
 use super::experiment::{Experiment, between, push, runs, s, timeout_detector};
-use super::sheet::Sheet;
 use super::wrong_opinions::corrected_durations;
 
 /// Heartbeats to one monitor, each node with its own phase.
@@ -43,7 +43,7 @@ const PARETO: Distribution = Toml("{ kind = 'pareto', scale = '1s', shape = 2.5 
 #[ignore = "long: run by .ci/nightly"]
 fn single_pauses_of_nodes() {
     const NODES: u32 = 1000;
-    let mut sheet = Sheet::new("pauses");
+    let mut answers = AnswerTable::new("pauses");
     for (seed, &(interval, timeout, pause, skipped, sent_on_resume, replications, rest)) in
         (5101..).zip(&SINGLE)
     {
@@ -59,15 +59,15 @@ fn single_pauses_of_nodes() {
             let wrong = records.iter().flat_map(|run| &run.outcome.wrong_opinions);
             assert!(wrong.clone().all(|wrong| wrong.cause == Cause::Pause), "another cause");
             let pauses = (NODES * replications) as usize;
-            sheet.case(parameters!(interval, timeout, pause, catch_up));
-            sheet.share("share of pauses with a wrong opinion", share, wrong.count(), pauses);
+            answers.case(parameters!(interval, timeout, pause, catch_up));
+            answers.share("share of pauses with a wrong opinion", share, wrong.count(), pauses);
             if !duration.is_nan() {
                 let durations: Vec<f64> = records.iter().flat_map(corrected_durations).collect();
-                sheet.sample_mean("duration (s)", duration, &durations);
+                answers.sample_mean("duration (s)", duration, &durations);
             }
         }
     }
-    sheet.close();
+    answers.close();
 }
 
 /// interval, timeout, mean duration of a pause, mean time until the next pause; seconds of each run
@@ -84,7 +84,7 @@ const RANDOM: [(f64, f64, f64, f64, f64); 3] =
 #[test]
 fn random_pauses_of_nodes() {
     const STEPS: u32 = 2000;
-    let mut sheet = Sheet::new("pauses-random");
+    let mut answers = AnswerTable::new("pauses-random");
     for (seed, (interval, timeout, pause, mtbf, horizon)) in (5201..).zip(RANDOM) {
         let paused = pause / (mtbf + pause);
         let probability = |x: f64| {
@@ -101,14 +101,14 @@ fn random_pauses_of_nodes() {
         let faults = paused_nodes("each", Exponential(pause)) + &format!("mtbf = {}", s(mtbf));
         let lines = runs(40, 10.0 * mtbf, horizon) + &faults;
         let records = heartbeats(seed, interval, timeout, "").run(50, &lines);
-        sheet.case(parameters!(interval, timeout, pause, mtbf));
+        answers.case(parameters!(interval, timeout, pause, mtbf));
         let count: u64 = records.iter().map(|run| run.outcome.wrong_opinions_total()).sum();
         let seconds: f64 = records.iter().map(RunRecord::pair_s).sum();
-        sheet.rate("wrong opinions per second", rate, count as f64 / seconds, count as usize);
+        answers.rate("wrong opinions per second", rate, count as f64 / seconds, count as usize);
         let parts = |run: &RunRecord| (run.wrong_s(), run.pair_s());
-        sheet.ratio("share of time with a wrong opinion", rate * pause, &records, parts);
+        answers.ratio("share of time with a wrong opinion", rate * pause, &records, parts);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// nodes, interval, timeout, duration of the monitor's pause; nodes that it suspects when it resumes
@@ -124,7 +124,7 @@ const MONITOR: [(u32, f64, f64, f64, f64); 4] = [
 /// `local_pause_guard` is shorter than the pause, it suspects none.
 #[test]
 fn pauses_of_the_monitor() {
-    let mut sheet = Sheet::new("pauses-monitor");
+    let mut answers = AnswerTable::new("pauses-monitor");
     for (seed, (nodes, interval, timeout, pause, known)) in (5301..).zip(MONITOR) {
         let suspected = |on_resume: &str, guard: &str| -> Vec<f64> {
             let from = 4.0 * interval + timeout;
@@ -144,12 +144,12 @@ fn pauses_of_the_monitor() {
         let found = suspected("timers", "'off'");
         let share = known / f64::from(nodes);
         let sd = (f64::from(nodes) * share * (1.0 - share)).sqrt();
-        sheet.case(parameters!(nodes, interval, timeout, pause));
-        sheet.mean("suspected nodes", known, sd, &found);
+        answers.case(parameters!(nodes, interval, timeout, pause));
+        answers.mean("suspected nodes", known, sd, &found);
         let none = vec![0.0; found.len()];
         assert_eq!(suspected("messages", "'off'"), none, "messages first");
         assert_eq!(suspected("timers", &s(pause / 2.0)), none, "a guard shorter than the pause");
         assert_eq!(suspected("timers", &s(pause)), found, "a guard as long as the pause");
     }
-    sheet.close();
+    answers.close();
 }

@@ -1,10 +1,10 @@
 //! Detection time of detectors that check periodically.
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{self, Constant, Exponential, LogNormal};
 use super::experiment::{
     Experiment, crash, detection_times, misses_detector, push_aligned, runs, s, timeout_detector,
 };
-use super::sheet::Sheet;
 
 /// interval, timeout, time between checks, latency; mean, standard deviation, quantiles at 5, 50 and 95 %
 const RANDOM_PHASE: [(f64, f64, f64, Distribution, f64, f64, [f64; 3]); 6] = [
@@ -21,18 +21,18 @@ const RANDOM_PHASE: [(f64, f64, f64, Distribution, f64, f64, [f64; 3]); 6] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn checks_with_a_random_phase() {
-    let mut sheet = Sheet::new("periodic-checks");
+    let mut answers = AnswerTable::new("periodic-checks");
     for (seed, (interval, timeout, every, latency, mean, sd, quantiles)) in (301..).zip(RANDOM_PHASE) {
         // All nodes of a run share the times of the checks. Their heartbeats have different phases, and an
         // interval is a multiple of s, so the waits for a check are independent nevertheless.
         let detector = format!("{}, check = {{ every = {} }}", timeout_detector(timeout), s(every));
         let experiment = Experiment { seed, interval, detector, latency, ..Experiment::default() };
         let crashes = experiment.crashes(10, timeout + 10.0);
-        sheet.case(parameters!(interval, timeout, every, latency));
-        crashes.compare_mean(&mut sheet, mean, sd);
-        crashes.compare_quantiles(&mut sheet, &[0.05, 0.5, 0.95], &quantiles);
+        answers.case(parameters!(interval, timeout, every, latency));
+        crashes.compare_mean(&mut answers, mean, sd);
+        crashes.compare_quantiles(&mut answers, &[0.05, 0.5, 0.95], &quantiles);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// interval, timeout, time between checks, latency, phase of the checks; time from the last heartbeat to the
@@ -52,7 +52,7 @@ const ALIGNED: [(f64, f64, f64, f64, f64, f64, f64); 7] = [
 #[test]
 fn checks_aligned_with_heartbeats() {
     const NODES: u32 = 16;
-    let mut sheet = Sheet::new("periodic-checks-aligned");
+    let mut answers = AnswerTable::new("periodic-checks-aligned");
     for (interval, timeout, every, latency, phase, longer, at_least) in ALIGNED {
         // "At least as long" is a timeout that is shorter by a nanosecond.
         for (silence, configured, known) in [(">", timeout, longer), (">=", timeout - 1e-9, at_least)] {
@@ -71,13 +71,13 @@ fn checks_aligned_with_heartbeats() {
             let declared = records[0].outcome.crashes.iter().filter_map(|crash| crash.declared);
             let declared: Vec<f64> = declared.map(|time| time.seconds() - last_heartbeat).collect();
             assert!(declared.iter().all(|time| *time == declared[0]), "one check declares all: {declared:?}");
-            sheet.case(parameters!(interval, timeout, every, latency, phase, silence));
-            sheet.exact("from the last heartbeat to the declaration (s)", known, declared[0]);
+            answers.case(parameters!(interval, timeout, every, latency, phase, silence));
+            answers.exact("from the last heartbeat to the declaration (s)", known, declared[0]);
             let mean = detection_times(&records).iter().sum::<f64>() / f64::from(NODES);
-            sheet.exact("mean detection time (s)", known - interval / 2.0, mean);
+            answers.exact("mean detection time (s)", known - interval / 2.0, mean);
         }
     }
-    sheet.close();
+    answers.close();
 }
 
 /// interval, misses, latency, time from an arrival to the next tick if it is fixed; mean, quantiles at 5 and
@@ -97,7 +97,7 @@ const TICKS: [(f64, u32, f64, Option<f64>, f64, [f64; 2]); 6] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn misses_counted_by_ticks() {
-    let mut sheet = Sheet::new("periodic-ticks");
+    let mut answers = AnswerTable::new("periodic-ticks");
     for (seed, (interval, misses, latency, tick_after, mean, quantiles)) in (501..).zip(TICKS) {
         let mut experiment = Experiment { seed, interval, ..Experiment::default() };
         experiment.latency = Constant(latency);
@@ -110,9 +110,9 @@ fn misses_counted_by_ticks() {
             sd = interval / 12f64.sqrt();
         }
         let crashes = experiment.crashes(10, f64::from(misses + 3) * interval);
-        sheet.case(parameters!(interval, misses, latency, tick_after));
-        crashes.compare_mean(&mut sheet, mean, sd);
-        crashes.compare_quantiles(&mut sheet, &[0.05, 0.95], &quantiles);
+        answers.case(parameters!(interval, misses, latency, tick_after));
+        crashes.compare_mean(&mut answers, mean, sd);
+        crashes.compare_quantiles(&mut answers, &[0.05, 0.95], &quantiles);
     }
-    sheet.close();
+    answers.close();
 }

@@ -1,8 +1,8 @@
 //! The phi accrual detector in simulations. What needs no run is tested in `src/detectors/phi/`.
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{Constant, Toml};
 use super::experiment::{Experiment, s};
-use super::sheet::Sheet;
 use super::wrong_opinions::Expected;
 
 /// interval, min_deviation, threshold, distribution, latency; mean and maximum of the detection time
@@ -19,7 +19,7 @@ const REGULAR: [(f64, Option<f64>, f64, &str, f64, f64, f64); 5] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn detection_time_after_regular_heartbeats() {
-    let mut sheet = Sheet::new("phi-detection");
+    let mut answers = AnswerTable::new("phi-detection");
     for (seed, row) in (2801..).zip(REGULAR) {
         let (interval, min_deviation, threshold, distribution, latency, mean, max) = row;
         let deviation = min_deviation.map_or(String::new(), |sd| format!(", min_deviation = {}", s(sd)));
@@ -29,11 +29,11 @@ fn detection_time_after_regular_heartbeats() {
         let experiment = Experiment { seed, interval, detector, latency, ..Experiment::default() };
         // Enough heartbeats that the first estimate, a quarter of an interval off, no longer matters.
         let crashes = experiment.crashes(20, max + 10.0);
-        sheet.case(parameters!(interval, latency, distribution, threshold, min_deviation));
-        crashes.compare_mean(&mut sheet, mean, interval / 12f64.sqrt());
-        crashes.compare_max(&mut sheet, max, interval);
+        answers.case(parameters!(interval, latency, distribution, threshold, min_deviation));
+        crashes.compare_mean(&mut answers, mean, interval / 12f64.sqrt());
+        crashes.compare_max(&mut answers, max, interval);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// threshold; wrong opinions per second, their mean duration
@@ -47,7 +47,7 @@ const NORMAL_LATENCY: [(f64, f64, f64); 2] = [(1.0, 0.1, 0.03347668), (2.0, 0.01
 fn wrong_opinions_with_normal_latency() {
     /// Heartbeats from which the detector learns before anything counts.
     const HISTORY: f64 = 20_000.0;
-    let mut sheet = Sheet::new("phi-wrong-opinions");
+    let mut answers = AnswerTable::new("phi-wrong-opinions");
     for (seed, (threshold, rate, duration)) in (2901..).zip(NORMAL_LATENCY) {
         let detector = format!(
             "kind = 'phi', threshold = {threshold:?}, window = 1000000, min_deviation = '0s', outages = 'learn'"
@@ -55,9 +55,9 @@ fn wrong_opinions_with_normal_latency() {
         let latency = Toml("{ kind = 'normal', mean = '300ms', deviation = '50ms' }");
         let experiment = Experiment { seed, detector, latency, ..Experiment::default() };
         let sample = experiment.wrong_opinions("", HISTORY, 250.0 / rate);
-        sheet.case(format!("threshold={threshold} latency={latency}"));
-        sample.compare_per_heartbeat(&mut sheet, rate);
-        sample.compare(&mut sheet, &Expected { rate, duration, ..Expected::default() });
+        answers.case(format!("threshold={threshold} latency={latency}"));
+        sample.compare_per_heartbeat(&mut answers, rate);
+        sample.compare(&mut answers, &Expected { rate, duration, ..Expected::default() });
     }
-    sheet.close();
+    answers.close();
 }

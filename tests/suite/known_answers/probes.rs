@@ -1,8 +1,8 @@
 //! A monitor that probes nodes.
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{Constant, Exponential};
 use super::experiment::{Experiment, misses_detector, pull};
-use super::sheet::Sheet;
 use super::wrong_opinions::Expected;
 
 /// interval, probe timeout, misses, latency each way; mean and maximum of the detection time
@@ -19,17 +19,17 @@ const FIXED_RATE: [(f64, f64, u32, f64, f64, f64); 5] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn probes_at_a_fixed_rate() {
-    let mut sheet = Sheet::new("probes");
+    let mut answers = AnswerTable::new("probes");
     for (seed, (interval, probe_timeout, misses, latency, mean, max)) in (601..).zip(FIXED_RATE) {
         let (topology, detector) = (pull(probe_timeout), misses_detector(misses));
         let latency = Constant(latency);
         let experiment = Experiment { seed, interval, topology, detector, latency, loss: 0.0 };
         let crashes = experiment.crashes(10, f64::from(misses + 3) * interval);
-        sheet.case(parameters!(interval, probe_timeout, misses, latency));
-        crashes.compare_mean(&mut sheet, mean, interval / 12f64.sqrt());
-        crashes.compare_max(&mut sheet, max, interval);
+        answers.case(parameters!(interval, probe_timeout, misses, latency));
+        crashes.compare_mean(&mut answers, mean, interval / 12f64.sqrt());
+        crashes.compare_max(&mut answers, max, interval);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// interval, probe timeout, misses, latency each way; mean and maximum of the detection time
@@ -45,7 +45,7 @@ const FIXED_DELAY: [(f64, f64, u32, f64, f64, f64); 4] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn probes_with_a_fixed_delay() {
-    let mut sheet = Sheet::new("probes-fixed-delay");
+    let mut answers = AnswerTable::new("probes-fixed-delay");
     for (seed, (interval, probe_timeout, misses, latency, mean, max)) in (651..).zip(FIXED_DELAY) {
         let cycle = interval + 2.0 * latency;
         let topology = format!("{}, schedule = 'fixed-delay'", pull(probe_timeout));
@@ -53,11 +53,11 @@ fn probes_with_a_fixed_delay() {
         let experiment = Experiment { seed, interval, topology, detector, latency, loss: 0.0 };
         let wait = f64::from(misses + 3) * (interval + probe_timeout);
         let crashes = experiment.crashes_by_cycle(10, cycle, wait);
-        sheet.case(parameters!(interval, probe_timeout, misses, latency));
-        crashes.compare_mean(&mut sheet, mean, cycle / 12f64.sqrt());
-        crashes.compare_max(&mut sheet, max, cycle);
+        answers.case(parameters!(interval, probe_timeout, misses, latency));
+        crashes.compare_mean(&mut answers, mean, cycle / 12f64.sqrt());
+        crashes.compare_max(&mut answers, max, cycle);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// interval, probe timeout, misses, loss each way, mean latency each way; share of failed probes, wrong
@@ -75,7 +75,7 @@ const PACKET_LOSS: [(f64, f64, u32, f64, f64, f64, f64, f64); 4] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn wrong_opinions_of_probes_with_packet_loss() {
-    let mut sheet = Sheet::new("probes-packet-loss");
+    let mut answers = AnswerTable::new("probes-packet-loss");
     for (seed, &row) in (1701..).zip(&PACKET_LOSS) {
         let (interval, probe_timeout, misses, loss, mean_latency, failed_share, rate, duration) = row;
         let latency = Exponential(mean_latency);
@@ -84,15 +84,15 @@ fn wrong_opinions_of_probes_with_packet_loss() {
             let experiment = Experiment { seed, interval, topology, detector, latency, loss };
             experiment.wrong_opinions("", 20.0 * interval, horizon)
         };
-        sheet.case(parameters!(interval, probe_timeout, misses, loss, latency));
+        answers.case(parameters!(interval, probe_timeout, misses, loss, latency));
         let horizon = f64::max(250.0 / rate, 1000.0 * interval);
         let expected = Expected { rate, duration, ..Expected::default() };
-        sample(seed, misses, horizon).compare(&mut sheet, &expected);
+        sample(seed, misses, horizon).compare(&mut answers, &expected);
         // With one miss, a wrong opinion lasts from the end of the first failed probe to a reply: as many
         // intervals, rounded up, as probes failed.
         let single = sample(seed + 50, 1, 5000.0 * interval);
         let failed: f64 = single.durations().iter().map(|duration| (duration / interval).ceil()).sum();
-        sheet.share("share of failed probes", failed_share, failed as usize, single.sent() as usize);
+        answers.share("share of failed probes", failed_share, failed as usize, single.sent() as usize);
     }
-    sheet.close();
+    answers.close();
 }

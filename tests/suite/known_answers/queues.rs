@@ -3,9 +3,9 @@
 use hbsim::engine::outcome::run_outcome::{WrongOpinion, WrongOpinionEnd};
 use hbsim::metrics::RunRecord;
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, push, push_aligned, runs, s, timeout_detector};
-use super::sheet::Sheet;
 
 /// Heartbeats to a monitor that needs `service` seconds for each.
 fn queue(seed: u64, topology: &str, service: f64, queue: u32) -> Experiment {
@@ -44,7 +44,7 @@ const WAITS: [(u32, f64, (f64, f64), (f64, f64)); 7] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn heartbeats_with_random_phases_wait() {
-    let mut sheet = Sheet::new("queues");
+    let mut answers = AnswerTable::new("queues");
     for (seed, (nodes, capacity, wait, share)) in (201..).zip(WAITS) {
         // The phases are the same during a run.
         let replications = if nodes < 200 { 500 } else { 150 };
@@ -52,28 +52,28 @@ fn heartbeats_with_random_phases_wait() {
             queue(seed, &push(), 1.0 / capacity, 100_000).run(nodes, &runs(replications, 5.0, 20.0));
         let (waits, shares): (Vec<f64>, Vec<f64>) =
             records.iter().map(|run| waits(run, 1.0 / capacity)).unzip();
-        sheet.case(parameters!(nodes, capacity));
-        sheet.mean("mean wait (service times)", wait.0, wait.1, &waits);
-        sheet.mean("share of heartbeats that wait", share.0, share.1, &shares);
+        answers.case(parameters!(nodes, capacity));
+        answers.mean("mean wait (service times)", wait.0, wait.1, &waits);
+        answers.mean("share of heartbeats that wait", share.0, share.1, &shares);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// Mean wait = (N − 1)/2 service times, maximum N − 1, share that waits = (N − 1)/N.
 #[test]
 fn heartbeats_that_arrive_together_wait() {
-    let mut sheet = Sheet::new("queues-aligned");
+    let mut answers = AnswerTable::new("queues-aligned");
     for (seed, (nodes, capacity, ..)) in (301..).zip(WAITS) {
         let service = (1e9 / capacity).round() / 1e9;
         let run = queue(seed, &push_aligned(), service, 100_000).run(nodes, &runs(1, 0.0, 5.99)).remove(0);
         let (mean, share) = waits(&run, service);
         let others = f64::from(nodes) - 1.0;
-        sheet.case(parameters!(nodes, capacity));
-        sheet.exact("mean wait (service times)", others / 2.0, mean);
-        sheet.exact("share of heartbeats that wait", others / f64::from(nodes), share);
-        sheet.exact("max wait (service times)", others, run.waiting().longest.seconds() / service);
+        answers.case(parameters!(nodes, capacity));
+        answers.exact("mean wait (service times)", others / 2.0, mean);
+        answers.exact("share of heartbeats that wait", others / f64::from(nodes), share);
+        answers.exact("max wait (service times)", others, run.waiting().longest.seconds() / service);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// nodes, heartbeats that the monitor can handle in an interval, size of the queue
@@ -86,17 +86,23 @@ const OVERLOAD: [(u32, u32, u32); 5] =
 fn an_overloaded_monitor_drops_heartbeats_of_the_same_nodes() {
     /// Seconds until the same nodes lose their heartbeats.
     const SETTLED: f64 = 60.0;
-    let mut sheet = Sheet::new("queues-overload");
+    let mut answers = AnswerTable::new("queues-overload");
     for (seed, (nodes, capacity, queue_size)) in (501..).zip(OVERLOAD) {
         let experiment = queue(seed, &push(), 1.0 / f64::from(capacity), queue_size);
-        sheet.case(parameters!(nodes, capacity, queue_size));
+        answers.case(parameters!(nodes, capacity, queue_size));
         let known = 1.0 - f64::from(capacity) / f64::from(nodes);
         let records = experiment.run(nodes, &runs(20, SETTLED, 40.0));
         let shares: Vec<f64> = records.iter().map(share_dropped).collect();
         // One heartbeat more or less at the ends.
         let allowed = 1.0 / records[0].sent() as f64;
         assert!(shares.iter().all(|share| (share - known).abs() < 1.01 * allowed), "{shares:?}");
-        sheet.within("share of dropped heartbeats", known, shares[0], (known - allowed, known + allowed), 20);
+        answers.within(
+            "share of dropped heartbeats",
+            known,
+            shares[0],
+            (known - allowed, known + allowed),
+            20,
+        );
         for run in experiment.run(nodes, &runs(20, 0.0, SETTLED + 40.0)) {
             let (permanent, corrected): (Vec<WrongOpinion>, Vec<WrongOpinion>) = run
                 .outcome
@@ -108,7 +114,7 @@ fn an_overloaded_monitor_drops_heartbeats_of_the_same_nodes() {
             assert!(corrected.iter().all(|wrong| wrong.end.seconds() < SETTLED), "{corrected:?}");
         }
     }
-    sheet.close();
+    answers.close();
 }
 
 /// milliseconds per heartbeat, interval
@@ -118,7 +124,7 @@ const SATURATION: [(f64, f64); 4] = [(1.0, 1.0), (0.5, 1.0), (1.0, 0.5), (2.0, 5
 /// 1/11 with a tenth more nodes.
 #[test]
 fn number_of_nodes_that_saturates_a_monitor() {
-    let mut sheet = Sheet::new("queues-saturation");
+    let mut answers = AnswerTable::new("queues-saturation");
     for (seed, (per_message_ms, interval)) in (601..).zip(SATURATION) {
         let saturating = (1000.0 * interval / per_message_ms).round() as u32;
         let service = per_message_ms / 1000.0;
@@ -126,10 +132,10 @@ fn number_of_nodes_that_saturates_a_monitor() {
         for (nodes, known) in [(saturating, 0.0), (saturating + saturating / 10, 1.0 / 11.0)] {
             let run = experiment.run(nodes, &runs(1, 20.0 * interval, 20.0 * interval)).remove(0);
             let (share, allowed) = (share_dropped(&run), 1.0 / run.sent() as f64);
-            sheet.case(parameters!(per_message_ms, interval, nodes));
+            answers.case(parameters!(per_message_ms, interval, nodes));
             let limits = (share - allowed, share + allowed);
-            sheet.within("share of dropped heartbeats", known, share, limits, run.sent() as usize);
+            answers.within("share of dropped heartbeats", known, share, limits, run.sent() as usize);
         }
     }
-    sheet.close();
+    answers.close();
 }

@@ -2,8 +2,8 @@
 //! detector.
 
 use hbsim::engine::cluster::NodeId;
-use hbsim::engine::time::Time;
 use hbsim::metrics::RunRecord;
+use hbsim::units::time::Time;
 
 use super::experiment::{crash, read, s, simulate};
 

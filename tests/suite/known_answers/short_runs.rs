@@ -5,9 +5,9 @@
 
 use hbsim::metrics::{RunRecord, find_estimate, summarise};
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, runs, timeout_detector};
-use super::sheet::Sheet;
 
 /// interval, timeout, loss; seconds of each run after the warm-up; time between wrong opinions, their
 /// duration, good period, accuracy
@@ -23,15 +23,15 @@ const SHORT: [(f64, f64, f64, f64, [f64; 4]); 4] = [
 #[ignore = "long: run by .ci/nightly"]
 fn runs_shorter_than_a_good_period() {
     const DAY: f64 = 86_400.0;
-    let mut sheet = Sheet::new("short-runs");
+    let mut answers = AnswerTable::new("short-runs");
     for (seed, (interval, timeout, loss, horizon, known)) in (8801..).zip(SHORT) {
         let [recurrence, duration, good, accuracy] = known;
         let (detector, latency) = (timeout_detector(timeout), Constant(0.1));
         let experiment = Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
         let records = experiment.run(2000, &runs(40, 20.0 * interval, horizon));
-        sheet.case(parameters!(interval, timeout, loss, horizon));
+        answers.case(parameters!(interval, timeout, loss, horizon));
         let mut compare = |metric: &str, known: f64, parts: fn(&RunRecord) -> (f64, f64)| {
-            sheet.ratio(metric, known, &records, parts);
+            answers.ratio(metric, known, &records, parts);
             let sums = records.iter().map(parts).fold((0.0, 0.0), |(a, b), (c, d)| (a + c, b + d));
             let shown = find_estimate(&summarise(&records), metric).expect("there are wrong opinions").value;
             assert!((shown * sums.1 / sums.0 - 1.0).abs() < 1e-9, "{metric}: {shown}");
@@ -48,5 +48,5 @@ fn runs_shorter_than_a_good_period() {
         });
         compare("good_period_s_mean", good, |run| (run.right_s(), run.outcome.wrong_opinions_total() as f64));
     }
-    sheet.close();
+    answers.close();
 }

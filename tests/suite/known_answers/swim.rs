@@ -7,11 +7,11 @@
 use hbsim::engine::outcome::run_outcome::Cause;
 use hbsim::metrics::RunRecord;
 
+use super::answer_table::AnswerTable;
 use super::calculations::swim_probes::Order::{self, Random, Shuffled};
 use super::calculations::swim_probes::{FirstProbe, false_suspicion, messages, min_suspicion};
 use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, crash, runs, s};
-use super::sheet::Sheet;
 
 /// The time of crashes in intervals, when the start no longer matters.
 const CRASH: f64 = 2.5;
@@ -103,19 +103,19 @@ const ALIGNED: [(usize, Order, u32); 8] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn first_probe_with_aligned_phases() {
-    let mut sheet = Sheet::new("swim-aligned");
+    let mut answers = AnswerTable::new("swim-aligned");
     for (seed, (members, order, replications)) in (3101..).zip(ALIGNED) {
         let group = Group { seed, members, order, aligned: true, ..Group::default() };
         // The crash is just before all others probe.
         let times = group.first_declarations(replications, 1, 2.0 - 1e-9);
         let rounds: Vec<f64> = times.iter().map(|time| (time - 1e-9).round()).collect();
         let (mean, sd, in_first) = group.first_probe(1).rounds();
-        sheet.case(parameters!(members, order));
-        sheet.mean("mean rounds until the first probe", mean, sd, &rounds);
+        answers.case(parameters!(members, order));
+        answers.mean("mean rounds until the first probe", mean, sd, &rounds);
         let hits = rounds.iter().filter(|rounds| **rounds < 1.5).count();
-        sheet.share("share probed in the first round", in_first, hits, rounds.len());
+        answers.share("share probed in the first round", in_first, hits, rounds.len());
     }
-    sheet.close();
+    answers.close();
 }
 
 /// members, crashes at the same time, interval, suspicion_mult, order; runs. Where several members crash, a
@@ -149,7 +149,7 @@ const RANDOM_PHASES: [(usize, usize, f64, u32, Order, u32); 20] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn first_declaration_with_random_phases() {
-    let mut sheet = Sheet::new("swim");
+    let mut answers = AnswerTable::new("swim");
     for (seed, &(members, crashes, interval, suspicion_mult, order, replications)) in
         (3201..).zip(&RANDOM_PHASES)
     {
@@ -159,13 +159,13 @@ fn first_declaration_with_random_phases() {
         let first = group.first_probe(crashes);
         let declared = |probed: f64| (probed + 1.0) * interval + group.suspicion();
         let (mean, sd) = first.wait();
-        sheet.case(parameters!(members, crashes, interval, suspicion_mult, order));
-        sheet.mean("mean detection time (s)", declared(mean), sd * interval, &times);
+        answers.case(parameters!(members, crashes, interval, suspicion_mult, order));
+        answers.mean("mean detection time (s)", declared(mean), sd * interval, &times);
         for level in [0.5, 0.99] {
-            sheet.quantile(level, declared(first.quantile(level)), &times);
+            answers.quantile(level, declared(first.quantile(level)), &times);
         }
     }
-    sheet.close();
+    answers.close();
 }
 
 /// loss, indirect probes
@@ -180,7 +180,7 @@ fn false_suspicions_and_messages_of_one_round() {
     const MEMBERS: usize = 1000;
     const RUNS: u32 = 250;
     const PROBES: usize = MEMBERS * RUNS as usize;
-    let mut sheet = Sheet::new("swim-packet-loss");
+    let mut answers = AnswerTable::new("swim-packet-loss");
     for (seed, (loss, indirect_probes)) in (3401..).zip(PACKET_LOSS) {
         let group =
             Group { seed, members: MEMBERS, loss, indirect_probes, aligned: true, ..Group::default() };
@@ -189,21 +189,21 @@ fn false_suspicions_and_messages_of_one_round() {
         let reported_by_others =
             sum(|run| run.outcome.wrong_opinions_by_cause[Cause::ReportedByOther as usize]);
         assert_eq!(reported_by_others, 0, "no suspicion has spread yet");
-        sheet.case(parameters!(loss, indirect_probes));
+        answers.case(parameters!(loss, indirect_probes));
         let known = false_suspicion(loss, indirect_probes);
         let failed = sum(|run| run.outcome.wrong_opinions_total());
-        sheet.share("share of probes that fail", known, failed, PROBES);
+        answers.share("share of probes that fail", known, failed, PROBES);
         // Each of the others probes this member with probability 1 / others.
         let others = (MEMBERS - 1) as f64;
         let by_anyone = -libm::expm1(others * libm::log1p(-known / others));
         let suspected = sum(|run| run.outcome.false_positives);
-        sheet.share("share of members that are suspected", by_anyone, suspected, PROBES);
+        answers.share("share of members that are suspected", by_anyone, suspected, PROBES);
         // At the end of the run, the next round of pings has been sent.
         let (mean, sd) = messages(loss, indirect_probes);
         let found = (sum(RunRecord::sent) - PROBES) as f64 / PROBES as f64;
-        sheet.estimate("messages of a probe", mean, found, sd, PROBES);
+        answers.estimate("messages of a probe", mean, found, sd, PROBES);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// The same number of messages per member and interval while updates spread, because these use the same
@@ -215,18 +215,18 @@ fn messages_while_updates_spread() {
     const INTERVALS: usize = 100;
     const RUNS: u32 = 4;
     const PROBES: usize = MEMBERS * INTERVALS * RUNS as usize;
-    let mut sheet = Sheet::new("swim-messages");
+    let mut answers = AnswerTable::new("swim-messages");
     for (seed, (loss, indirect_probes)) in (3501..).zip(PACKET_LOSS) {
         let order = Shuffled;
         let group = Group { seed, order, loss, indirect_probes, suspicion_mult: 4, ..Group::default() };
         let records = group.run(&runs(RUNS, 10.0, INTERVALS as f64));
         let sent: u64 = records.iter().map(RunRecord::sent).sum();
         let (mean, sd) = messages(loss, indirect_probes);
-        sheet.case(parameters!(loss, indirect_probes));
+        answers.case(parameters!(loss, indirect_probes));
         let found = sent as f64 / PROBES as f64;
-        sheet.estimate("messages per member and interval", mean, found, sd, PROBES);
+        answers.estimate("messages per member and interval", mean, found, sd, PROBES);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// After a crash, one member probes the crashed one on average. That takes 1 + 2k messages with k indirect
@@ -234,17 +234,17 @@ fn messages_while_updates_spread() {
 #[test]
 fn messages_after_a_crash() {
     const RUNS: u32 = 1000;
-    let mut sheet = Sheet::new("swim-messages-crash");
+    let mut answers = AnswerTable::new("swim-messages-crash");
     for (seed, (members, indirect_probes)) in (3551..).zip([(8, 3), (20, 1), (20, 0), (20, 5)]) {
         let group = Group { seed, members, indirect_probes, aligned: true, ..Group::default() };
         let records = group.run(&(runs(RUNS, 0.95, 1.0) + &crash("random:1", &s(0.95))));
         let sent: Vec<f64> = records.iter().map(|run| run.sent() as f64).collect();
         let (others, failed_probe) = ((members - 1) as f64, f64::from(1 + 2 * indirect_probes));
         let sd = (failed_probe - 2.0).abs() * (1.0 - 1.0 / others).sqrt();
-        sheet.case(parameters!(members, indirect_probes));
-        sheet.mean("messages of all in an interval", 2.0 * (others - 1.0) + failed_probe, sd, &sent);
+        answers.case(parameters!(members, indirect_probes));
+        answers.mean("messages of all in an interval", 2.0 * (others - 1.0) + failed_probe, sd, &sent);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// members, crashes at the same time, suspicion_mult, downtime; runs
@@ -263,15 +263,15 @@ const RESTARTS: [(usize, usize, u32, f64, u32); 7] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn members_that_restart_before_they_are_declared_dead() {
-    let mut sheet = Sheet::new("swim-restarts");
+    let mut answers = AnswerTable::new("swim-restarts");
     for (seed, (members, crashes, suspicion_mult, downtime, replications)) in (3901..).zip(RESTARTS) {
         let group = Group { seed, members, suspicion_mult, ..Group::default() };
         let crash = crash(&format!("random:{crashes}"), &s(CRASH)) + &format!("for = {}", s(downtime));
         let records = group.run(&(runs(replications, 0.0, CRASH + downtime + 0.01) + &crash));
         let declared: u64 = records.iter().map(RunRecord::detected).sum();
         let known = 1.0 - group.first_probe(crashes).not_probed(downtime - 1.0 - group.suspicion());
-        sheet.case(parameters!(members, crashes, suspicion_mult, downtime));
-        sheet.share("share declared dead", known, declared as usize, replications as usize * crashes);
+        answers.case(parameters!(members, crashes, suspicion_mult, downtime));
+        answers.share("share declared dead", known, declared as usize, replications as usize * crashes);
     }
-    sheet.close();
+    answers.close();
 }

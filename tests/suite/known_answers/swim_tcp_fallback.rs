@@ -2,10 +2,10 @@
 
 use hbsim::engine::outcome::run_outcome::Cause;
 
+use super::answer_table::AnswerTable;
 use super::calculations::swim_probes::false_suspicion;
 use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, runs};
-use super::sheet::Sheet;
 
 /// loss, indirect probes, `tcp_fallback_rto` if there is a fallback; transmissions over TCP
 const FALLBACK: [(f64, u32, Option<&str>, f64); 6] = [
@@ -23,7 +23,7 @@ const FALLBACK: [(f64, u32, Option<&str>, f64); 6] = [
 fn the_fallback_fails_only_if_all_retransmissions_do() {
     const MEMBERS: u32 = 1000;
     const RUNS: u32 = 50;
-    let mut sheet = Sheet::new("swim-tcp-fallback");
+    let mut answers = AnswerTable::new("swim-tcp-fallback");
     for (seed, (loss, indirect_probes, rto, transmissions)) in (3481..).zip(FALLBACK) {
         let fallback =
             rto.map_or(String::new(), |rto| format!(", tcp_fallback = true, tcp_fallback_rto = '{rto}'"));
@@ -40,8 +40,8 @@ fn the_fallback_fails_only_if_all_retransmissions_do() {
         let failed: u64 = records.iter().map(|run| run.outcome.wrong_opinions_total()).sum();
         let round_trip = (1.0 - loss) * (1.0 - loss);
         let known = false_suspicion(loss, indirect_probes) * libm::pow(1.0 - round_trip, transmissions);
-        sheet.case(parameters!(loss, indirect_probes, rto));
-        sheet.share("share of failed probes", known, failed as usize, (MEMBERS * RUNS) as usize);
+        answers.case(parameters!(loss, indirect_probes, rto));
+        answers.share("share of failed probes", known, failed as usize, (MEMBERS * RUNS) as usize);
     }
-    sheet.close();
+    answers.close();
 }

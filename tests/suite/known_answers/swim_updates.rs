@@ -1,13 +1,13 @@
 //! How updates spread in SWIM: in gossip messages, on probes and replies, and with the defaults of
 //! memberlist.
 
+use super::answer_table::AnswerTable;
 use super::calculations::piggyback_reference::Piggyback;
 use super::calculations::push_rounds::PushRounds;
 use super::calculations::random::{SplitMix, binomial, mean_and_error};
 use super::calculations::swim_probes::min_suspicion;
 use super::experiment::Distribution::{Constant, Uniform};
 use super::experiment::{Distribution, Experiment, crash, runs, s};
-use super::sheet::Sheet;
 
 /// Without suspicion, Lifeguard, push-pull and indirect probes, which would also spread updates.
 const BARE: &str = "order = 'random', phase = 'aligned', suspicion_mult = 0, lifeguard = false, indirect_probes = 0, \
@@ -57,7 +57,7 @@ const GOSSIP: [(usize, usize, u32); 5] =
 #[ignore = "long: run by .ci/nightly"]
 fn updates_in_gossip_messages() {
     const INTERVAL: f64 = 1000.0;
-    let mut sheet = Sheet::new("swim-gossip");
+    let mut answers = AnswerTable::new("swim-gossip");
     for (seed, &(members, fanout, replications)) in (3601..).zip(&GOSSIP) {
         let topology = format!(
             ", probe_timeout = '500ms', schedule = 'fixed-delay', gossip_interval = '1s', gossip_fanout = {fanout}, \
@@ -79,21 +79,21 @@ fn updates_in_gossip_messages() {
             }
         }
         let rounds = PushRounds { members, fanout, loss: 0.0 };
-        sheet.case(parameters!(members, fanout));
+        answers.case(parameters!(members, fanout));
         for (times, enough) in [(&found.half, others / 2 + 1), (&found.all, others)] {
             let (mean, sd) = rounds.rounds_until(&informed, enough);
             let found: Vec<f64> = times.iter().map(|time| time.round()).collect();
-            sheet.mean(&format!("mean rounds until {enough} have declared"), mean, sd, &found);
+            answers.mean(&format!("mean rounds until {enough} have declared"), mean, sd, &found);
         }
     }
-    sheet.close();
+    answers.close();
 }
 
 /// No formula is known, so the rounds are compared with a reference simulation.
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn updates_on_probes_and_replies() {
-    let mut sheet = Sheet::new("swim-piggyback");
+    let mut answers = AnswerTable::new("swim-piggyback");
     for (seed, (members, replications)) in (3651..).zip([(8, 2_500), (32, 1_200), (100, 400)]) {
         let topology = format!(", gossip_interval = '0s', retransmit_mult = 250, {BARE}");
         let experiment = experiment(seed, 1.0, &topology, Uniform(0.1, 0.2));
@@ -102,17 +102,17 @@ fn updates_on_probes_and_replies() {
         let reference = Piggyback { members, latency: (0.1, 0.2) };
         let (half, all): (Vec<f64>, Vec<f64>) =
             (0..3000).map(|_| reference.rounds(&mut random).into()).unzip();
-        sheet.case(parameters!(members));
+        answers.case(parameters!(members));
         for (who, known, times) in [("half", half, found.half), ("all", all, found.all)] {
             let found: Vec<f64> = times.iter().map(|time| time.ceil()).collect();
-            sheet.two_means(
+            answers.two_means(
                 &format!("mean rounds until {who} have declared"),
                 mean_and_error(&known),
                 &found,
             );
         }
     }
-    sheet.close();
+    answers.close();
 }
 
 /// members; mean time to the first declaration in another simulation of memberlist; runs
@@ -129,18 +129,18 @@ fn memberlist_with_10_to_1000_members() {
     const ROUNDING: f64 = 0.05;
     const CRASH: f64 = 3.5;
     const LATENCY: f64 = 0.001;
-    let mut sheet = Sheet::new("memberlist");
+    let mut answers = AnswerTable::new("memberlist");
     for (seed, &(members, mean, replications)) in (3701..).zip(&MEMBERLIST) {
         let experiment = experiment(seed, 1.0, "", Constant(LATENCY));
         let times = Declarations::of(&experiment, members, replications, CRASH, CRASH + 3.0 * mean);
-        sheet.case(parameters!(members));
+        answers.case(parameters!(members));
         // The ping that fails may have been on its way at the crash.
         let min = 1.0 - LATENCY + min_suspicion(members, 4, 1.0);
-        sheet.bounds("time to the first declaration (s)", (min, f64::INFINITY), &times.first);
+        answers.bounds("time to the first declaration (s)", (min, f64::INFINITY), &times.first);
         let (found, error) = mean_and_error(&times.first);
         let allowed = ROUNDING + 4.0 * error * f64::sqrt(2.0);
         let limits = (found - allowed, found + allowed);
-        sheet.within("mean time to the first declaration (s)", mean, found, limits, times.first.len());
+        answers.within("mean time to the first declaration (s)", mean, found, limits, times.first.len());
         let (until_all, _) = mean_and_error(&times.all);
         let min = if members < 100 { 0.0 } else { 0.3 - ROUNDING };
         assert!(
@@ -148,5 +148,5 @@ fn memberlist_with_10_to_1000_members() {
             "{members} members: {until_all} s until all know"
         );
     }
-    sheet.close();
+    answers.close();
 }

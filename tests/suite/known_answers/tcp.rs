@@ -2,9 +2,9 @@
 
 use hbsim::metrics::RunRecord;
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;
 use super::experiment::{Experiment, push_aligned, runs, s, timeout_detector};
-use super::sheet::Sheet;
 use super::wrong_opinions::corrected_durations;
 
 const LATENCY: f64 = 0.01;
@@ -30,15 +30,15 @@ fn a_lost_heartbeat_is_delayed_by_timeouts_that_double() {
     const RTO: f64 = 0.01;
     const HEARTBEATS: f64 = 1000.0;
     let late = |lost: f64| RTO * (libm::exp2(lost) - 1.0);
-    let mut sheet = Sheet::new("tcp");
+    let mut answers = AnswerTable::new("tcp");
     for (seed, loss) in (5901..).zip([0.05, 0.1, 0.2f64]) {
         for tolerated in 0..3 {
             let lost = f64::from(tolerated);
             let records = simulate(seed, INTERVAL, loss, RTO, late(lost), HEARTBEATS * INTERVAL);
             let heartbeats = records.len() * NODES as usize * HEARTBEATS as usize;
-            sheet.case(format!("loss={loss} rto={RTO} tolerated losses={tolerated}"));
+            answers.case(format!("loss={loss} rto={RTO} tolerated losses={tolerated}"));
             let count = records.iter().map(|run| run.outcome.wrong_opinions.len()).sum();
-            sheet.share("wrong opinions per heartbeat", libm::pow(loss, lost + 1.0), count, heartbeats);
+            answers.share("wrong opinions per heartbeat", libm::pow(loss, lost + 1.0), count, heartbeats);
             if tolerated > 0 {
                 continue;
             }
@@ -53,10 +53,10 @@ fn a_lost_heartbeat_is_delayed_by_timeouts_that_double() {
             let extra = RTO * loss / (1.0 - 2.0 * loss);
             let squares = (1.0 - loss) / (1.0 - 4.0 * loss) - 2.0 * (1.0 - loss) / (1.0 - 2.0 * loss) + 1.0;
             let sd = (RTO * RTO * squares - extra * extra).sqrt();
-            sheet.estimate("mean latency (s)", LATENCY + extra, mean, sd, heartbeats);
+            answers.estimate("mean latency (s)", LATENCY + extra, mean, sd, heartbeats);
         }
     }
-    sheet.close();
+    answers.close();
 }
 
 /// interval, rto, loss; interval and rto are multiples of 10 ms
@@ -69,7 +69,7 @@ const SHORT_INTERVALS: [(f64, f64, f64); 3] = [(0.15, 0.2, 0.05), (0.1, 0.2, 0.2
 #[ignore = "long: run by .ci/nightly"]
 fn a_heartbeat_waits_for_all_that_were_sent_before() {
     const STEP: f64 = 0.01;
-    let mut sheet = Sheet::new("tcp-order");
+    let mut answers = AnswerTable::new("tcp-order");
     for (seed, (interval, rto, loss)) in (5951..).zip(SHORT_INTERVALS) {
         // The delays are multiples of 10 ms.
         let in_time = |x: f64| 1.0 - libm::pow(loss, libm::log2(x / rto + 1.0).floor() + 1.0);
@@ -79,11 +79,11 @@ fn a_heartbeat_waits_for_all_that_were_sent_before() {
         let late = |step: u32| 1.0 - all_in_time((f64::from(step) + 0.5) * STEP);
         let known = (0..steps).map(late).sum::<f64>() / f64::from(steps);
         let records = simulate(seed, interval, loss, rto, 0.0, 1000.0);
-        sheet.case(parameters!(interval, rto, loss));
+        answers.case(parameters!(interval, rto, loss));
         let quantity = "share of time in which the newest heartbeat is late";
-        sheet.ratio(quantity, known, &records, |run| (run.wrong_s(), run.pair_s()));
+        answers.ratio(quantity, known, &records, |run| (run.wrong_s(), run.pair_s()));
     }
-    sheet.close();
+    answers.close();
 }
 
 /// rto, end of a partition that began at 10.5 s
@@ -95,7 +95,7 @@ const PARTITIONS: [(f64, f64); 4] = [(0.2, 15.0), (1.0, 20.0), (0.3, 13.7), (5.0
 fn messages_blocked_by_a_partition_arrive_in_order_after_it() {
     const TIMEOUT: f64 = 1.5;
     let nanos = |seconds: f64| (seconds * 1e9).round();
-    let mut sheet = Sheet::new("tcp-partition");
+    let mut answers = AnswerTable::new("tcp-partition");
     for (rto, heals) in PARTITIONS {
         let mut attempts = (0..).map(|attempt| 11.0 + rto * (libm::exp2(f64::from(attempt)) - 1.0));
         let resent = attempts.find(|attempt| *attempt >= heals - 1e-9).expect("retransmissions do not stop");
@@ -112,13 +112,13 @@ fn messages_blocked_by_a_partition_arrive_in_order_after_it() {
             );
             let run = experiment.run(1, &(runs(1, 0.0, 119.5) + &keys + &partition)).remove(0);
             let wrong = run.outcome.wrong_opinions[0];
-            sheet.case(parameters!(transport, rto, heals));
+            answers.case(parameters!(transport, rto, heals));
             // The detector acts one nanosecond after the deadline.
             let start = nanos(10.0 + LATENCY + TIMEOUT) + 1.0;
-            sheet.exact("start of the wrong opinion (ns)", start, wrong.start.nanos() as f64);
-            sheet.exact("end of the wrong opinion (ns)", nanos(back + LATENCY), wrong.end.nanos() as f64);
-            sheet.exact("messages delivered", delivered, run.traffic.delivered[0] as f64);
+            answers.exact("start of the wrong opinion (ns)", start, wrong.start.nanos() as f64);
+            answers.exact("end of the wrong opinion (ns)", nanos(back + LATENCY), wrong.end.nanos() as f64);
+            answers.exact("messages delivered", delivered, run.traffic.delivered[0] as f64);
         }
     }
-    sheet.close();
+    answers.close();
 }

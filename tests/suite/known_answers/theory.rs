@@ -3,9 +3,9 @@
 use hbsim::scenario::Scenario;
 use hbsim::theory::wrong_opinions_per_pair_day;
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{self, Constant, Exponential, Toml, Uniform};
 use super::experiment::{Experiment, runs, simulate, timeout_detector};
-use super::sheet::Sheet;
 use super::wrong_opinions::count_and_seconds;
 
 /// name; keys of `[topology]` and `[detector]`, loss, latency, more lines
@@ -111,26 +111,32 @@ fn calculated_per_second(scenario: &Scenario, case: &str) -> f64 {
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn frequent_wrong_opinions() {
-    let mut sheet = Sheet::new("theory");
+    let mut answers = AnswerTable::new("theory");
     for (seed, (case, topology, detector, loss, latency, lines)) in (8101..).zip(FREQUENT.iter().copied()) {
         let [topology, detector] = [topology, detector].map(str::to_owned);
         let experiment = Experiment { seed, interval: 1.0, topology, detector, latency, loss };
         let scenario = experiment.scenario(10, &(runs(40, 100.0, 2000.0) + lines));
         let known = calculated_per_second(&scenario, case);
-        sheet.case(case);
-        sheet.ratio("wrong opinions per second", known, &simulate(&scenario), count_and_seconds);
+        answers.case(case);
+        answers.ratio("wrong opinions per second", known, &simulate(&scenario), count_and_seconds);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// Compares a wrong opinion that is too rare to be simulated with a second formula.
-fn compare_rare(sheet: &mut Sheet, case: String, experiment: &Experiment, lines: &str, per_second: f64) {
+fn compare_rare(
+    answers: &mut AnswerTable,
+    case: String,
+    experiment: &Experiment,
+    lines: &str,
+    per_second: f64,
+) {
     /// Latencies are represented by samples.
     const ERROR: f64 = 2e-3;
     let found = calculated_per_second(&experiment.scenario(1, lines), &case);
-    sheet.case(case);
+    answers.case(case);
     let limits = (found * (1.0 - ERROR), found * (1.0 + ERROR));
-    sheet.within("wrong opinions per second", per_second, found, limits, 0);
+    answers.within("wrong opinions per second", per_second, found, limits, 0);
 }
 
 /// loss; wrong opinions per heartbeat received, see [`super::latency`]
@@ -142,12 +148,18 @@ const BURSTS: [(f64, f64, f64, u32); 4] =
 
 #[test]
 fn rare_wrong_opinions() {
-    let mut sheet = Sheet::new("theory-rare");
+    let mut answers = AnswerTable::new("theory-rare");
     for (loss, per_heartbeat) in PACKET_LOSS {
         let latency = Toml("{ kind = 'log-normal', mean = '50ms', deviation = '20ms' }");
         let (interval, detector) = (2.0, timeout_detector(10.0));
         let experiment = Experiment { interval, detector, latency, loss, ..Experiment::default() };
-        compare_rare(&mut sheet, parameters!(loss), &experiment, "", per_heartbeat * (1.0 - loss) / interval);
+        compare_rare(
+            &mut answers,
+            parameters!(loss),
+            &experiment,
+            "",
+            per_heartbeat * (1.0 - loss) / interval,
+        );
     }
     for (good_to_bad, bad_to_good, loss_bad, losses) in BURSTS {
         let experiment =
@@ -157,9 +169,9 @@ fn rare_wrong_opinions() {
         );
         let known = silence_in_bursts(good_to_bad, bad_to_good, loss_bad, losses);
         let case = parameters!(good_to_bad, bad_to_good, loss_bad, losses);
-        compare_rare(&mut sheet, case, &experiment, &lines, known);
+        compare_rare(&mut answers, case, &experiment, &lines, known);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// The probability that a heartbeat arrives and the next `losses` are lost: the sum over all sequences of

@@ -1,8 +1,8 @@
 //! Detection time of a timeout where nodes send heartbeats.
 
+use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{self, Constant, Exponential, LogNormal, Toml, Uniform};
 use super::experiment::{Experiment, timeout_detector};
-use super::sheet::Sheet;
 
 /// Mean and standard deviation.
 type Moments = (f64, f64);
@@ -22,16 +22,16 @@ const TIMEOUT: [(f64, f64, Distribution, Moments, [f64; 4]); 8] = [
 /// Detection time = T + D − U: mean T + E D − η/2, variance Var D + η²/12.
 #[test]
 fn detection_time() {
-    let mut sheet = Sheet::new("timeout");
+    let mut answers = AnswerTable::new("timeout");
     for (seed, (interval, timeout, latency, (mean, sd), quantiles)) in (101..).zip(TIMEOUT) {
         let detector = timeout_detector(timeout);
         let experiment = Experiment { seed, interval, detector, latency, ..Experiment::default() };
         let crashes = experiment.crashes(10, timeout + 10.0);
-        sheet.case(parameters!(interval, timeout, latency));
-        crashes.compare_mean(&mut sheet, mean, sd);
-        crashes.compare_quantiles(&mut sheet, &[0.05, 0.5, 0.95, 0.99], &quantiles);
+        answers.case(parameters!(interval, timeout, latency));
+        crashes.compare_mean(&mut answers, mean, sd);
+        crashes.compare_quantiles(&mut answers, &[0.05, 0.5, 0.95, 0.99], &quantiles);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// latency, its mean and variance
@@ -57,14 +57,14 @@ const FURTHER_DISTRIBUTIONS: [(Distribution, f64, f64); 6] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn only_the_mean_latency_changes_the_mean_detection_time() {
-    let mut sheet = Sheet::new("timeout-latency-distributions");
+    let mut answers = AnswerTable::new("timeout-latency-distributions");
     for (seed, (latency, latency_mean, variance)) in (121..).zip(FURTHER_DISTRIBUTIONS) {
         let detector = timeout_detector(5.0);
         let crashes = Experiment { seed, detector, latency, ..Experiment::default() }.crashes(20, 60.0);
-        sheet.case(format!("interval=1 timeout=5 latency={latency}"));
-        crashes.compare_mean(&mut sheet, 5.0 + latency_mean - 0.5, f64::sqrt(variance + 1.0 / 12.0));
+        answers.case(format!("interval=1 timeout=5 latency={latency}"));
+        crashes.compare_mean(&mut answers, 5.0 + latency_mean - 0.5, f64::sqrt(variance + 1.0 / 12.0));
     }
-    sheet.close();
+    answers.close();
 }
 
 /// interval, timeout, loss, latency; detection time, 0 if the node was already declared dead; share of
@@ -83,17 +83,17 @@ const PACKET_LOSS: [(f64, f64, f64, Distribution, Moments, f64, Moments); 5] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn packet_loss() {
-    let mut sheet = Sheet::new("timeout-packet-loss");
+    let mut answers = AnswerTable::new("timeout-packet-loss");
     for (seed, (interval, timeout, loss, latency, (mean, sd), share, signed)) in (201..).zip(PACKET_LOSS) {
         let detector = timeout_detector(timeout);
         let experiment = Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
         let crashes = experiment.crashes(45, timeout + 10.0);
-        sheet.case(parameters!(interval, timeout, loss, latency));
-        crashes.compare_mean(&mut sheet, mean, sd);
-        crashes.compare_share_not_declared(&mut sheet, share);
-        crashes.compare_signed_mean(&mut sheet, signed.0, signed.1);
+        answers.case(parameters!(interval, timeout, loss, latency));
+        crashes.compare_mean(&mut answers, mean, sd);
+        crashes.compare_share_not_declared(&mut answers, share);
+        crashes.compare_signed_mean(&mut answers, signed.0, signed.1);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// interval, timeout, latency, late_heartbeats; detection time
@@ -111,15 +111,15 @@ const OVERTAKING: [(f64, f64, Distribution, &str, Moments); 5] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn heartbeats_that_overtake_one_another() {
-    let mut sheet = Sheet::new("timeout-late-heartbeats");
+    let mut answers = AnswerTable::new("timeout-late-heartbeats");
     for (seed, (interval, timeout, latency, late_heartbeats, (mean, sd))) in (1101..).zip(OVERTAKING) {
         let detector = format!("{}, late_heartbeats = '{late_heartbeats}'", timeout_detector(timeout));
         let experiment = Experiment { seed, interval, detector, latency, ..Experiment::default() };
         let crashes = experiment.crashes(60, timeout + 100.0 * interval);
-        sheet.case(parameters!(interval, timeout, latency, late_heartbeats));
-        crashes.compare_mean(&mut sheet, mean, sd);
+        answers.case(parameters!(interval, timeout, latency, late_heartbeats));
+        crashes.compare_mean(&mut answers, mean, sd);
     }
-    sheet.close();
+    answers.close();
 }
 
 /// interval, timeout, loss, latency; detection time
@@ -135,12 +135,12 @@ const SINCE_SENT: [(f64, f64, f64, Distribution, Moments); 4] = [
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn timeout_since_the_heartbeat_was_sent() {
-    let mut sheet = Sheet::new("timeout-since-sent");
+    let mut answers = AnswerTable::new("timeout-since-sent");
     for (seed, (interval, timeout, loss, latency, (mean, sd))) in (1201..).zip(SINCE_SENT) {
         let detector = format!("{}, timestamp = 'sent'", timeout_detector(timeout));
         let experiment = Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
-        sheet.case(parameters!(interval, timeout, loss, latency));
-        experiment.crashes(45, timeout + 10.0).compare_signed_mean(&mut sheet, mean, sd);
+        answers.case(parameters!(interval, timeout, loss, latency));
+        experiment.crashes(45, timeout + 10.0).compare_signed_mean(&mut answers, mean, sd);
     }
-    sheet.close();
+    answers.close();
 }

@@ -3,8 +3,8 @@
 use hbsim::engine::outcome::run_outcome::WrongOpinionEnd;
 use hbsim::metrics::{RunRecord, find_estimate, summarise};
 
+use super::answer_table::AnswerTable;
 use super::experiment::{Experiment, runs};
-use super::sheet::Sheet;
 
 /// Independent runs, each with one observed node.
 const RUNS: u32 = 40;
@@ -84,43 +84,43 @@ impl WrongOpinionSample {
     }
 
     /// Compares rate, duration and accuracy.
-    pub(super) fn compare(&self, sheet: &mut Sheet, expected: &Expected) {
+    pub(super) fn compare(&self, answers: &mut AnswerTable, expected: &Expected) {
         let count = self.count();
         // Wrong opinions come like a Poisson process, or more regularly.
-        sheet.rate("wrong opinions per second", expected.rate, self.rate, count);
+        answers.rate("wrong opinions per second", expected.rate, self.rate, count);
         let sd = expected.duration_sd.unwrap_or_else(|| self.duration_sd());
-        sheet.estimate("duration (s)", expected.duration, self.duration, sd, count);
+        answers.estimate("duration (s)", expected.duration, self.duration, sd, count);
         if let Some(accuracy) = expected.accuracy {
             // The time with a wrong opinion is a sum of this many durations.
             let spread = libm::hypot(self.duration, sd) * self.rate;
-            sheet.estimate("accuracy", accuracy, self.accuracy, spread, count);
+            answers.estimate("accuracy", accuracy, self.accuracy, spread, count);
         }
     }
 
     /// The same where wrong opinions are not independent. The error then follows from how much the runs
     /// differ.
-    pub(super) fn compare_by_run(&self, sheet: &mut Sheet, rate: f64, duration: f64) {
-        sheet.ratio("wrong opinions per second", rate, &self.records, count_and_seconds);
-        sheet.estimate("duration (s)", duration, self.duration, self.duration_sd(), self.count());
+    pub(super) fn compare_by_run(&self, answers: &mut AnswerTable, rate: f64, duration: f64) {
+        answers.ratio("wrong opinions per second", rate, &self.records, count_and_seconds);
+        answers.estimate("duration (s)", duration, self.duration, self.duration_sd(), self.count());
     }
 
     /// Compares the number of wrong opinions per heartbeat that arrived.
-    pub(super) fn compare_per_heartbeat(&self, sheet: &mut Sheet, known: f64) {
+    pub(super) fn compare_per_heartbeat(&self, answers: &mut AnswerTable, known: f64) {
         let heartbeats: u64 = self.records.iter().map(|run| run.traffic.delivered[0]).sum();
         let simulated = self.count() as f64 / heartbeats as f64;
-        sheet.rate("wrong opinions per heartbeat received", known, simulated, self.count());
+        answers.rate("wrong opinions per heartbeat received", known, simulated, self.count());
     }
 
     /// Compares the good period, from the end of a wrong opinion to the start of the next: its mean, given
     /// its standard deviation, and the mean rest of it at a random moment.
-    pub(super) fn compare_good_periods(&self, sheet: &mut Sheet, mean: f64, sd: f64, rest: f64) {
+    pub(super) fn compare_good_periods(&self, answers: &mut AnswerTable, mean: f64, sd: f64, rest: f64) {
         let periods = |run: &RunRecord| -> Vec<f64> {
             let neighbours = run.outcome.wrong_opinions.windows(2);
             neighbours.map(|pair| (pair[1].start - pair[0].end).seconds()).collect()
         };
         let by_run: Vec<Vec<f64>> = self.records.iter().map(periods).collect();
-        sheet.mean("good period (s)", mean, sd, &by_run.concat());
-        sheet.ratio("rest of a good period (s)", rest, &by_run, |periods| {
+        answers.mean("good period (s)", mean, sd, &by_run.concat());
+        answers.ratio("rest of a good period (s)", rest, &by_run, |periods| {
             let squares: f64 = periods.iter().map(|period| period * period).sum();
             (squares, 2.0 * periods.iter().sum::<f64>())
         });

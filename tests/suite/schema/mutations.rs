@@ -83,9 +83,9 @@ fn replace(value: &Value, path: &str, all: &mut Vec<Change>) {
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn the_schema_and_hbsim_agree_about_changed_scenarios() {
-    let folders = ["scenarios", "tests/rich"];
+    let folders = ["scenarios", "tests/data/all-keys"];
     let files = folders.iter().flat_map(|folder| files_in(&project().join(folder)));
-    // Real systems use no other keys than the rich scenarios.
+    // Real systems use no other keys than those in tests/data/all-keys.
     let is_tested = |path: &PathBuf| !path.iter().any(|folder| folder == "conditions" || folder == "systems");
     let (mut count, mut rejected_by_hbsim, mut rejected_by_schema) = (0, BTreeSet::new(), BTreeSet::new());
     for path in files.filter(is_tested) {

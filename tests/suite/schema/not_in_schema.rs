@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 /// Cases or changes by the reason why the schema accepts them.
 pub(super) type Accepted = &'static [(&'static str, &'static [&'static str])];
 
-/// Cases of `tests/bad`.
+/// Cases of `tests/data/bad`.
 pub(super) const CASES: Accepted = &[
     (
         "files that are missing or have invalid content",

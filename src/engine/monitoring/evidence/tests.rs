@@ -11,8 +11,8 @@ use crate::engine::monitoring::{
 use crate::engine::outcome::Scorer;
 use crate::engine::outcome::run_outcome::{Cause, MissingCounts, Outcome, WrongOpinion};
 use crate::engine::rng::RandomStreams;
-use crate::engine::time::Span;
 use crate::engine::traits::{BlockedDirection, HeartbeatArrival, NetworkPartition, Properties, Watches};
+use crate::units::time::Span;
 
 #[derive(Clone)]
 struct TenSeconds;

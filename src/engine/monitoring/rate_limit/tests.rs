@@ -9,8 +9,8 @@ use crate::engine::monitoring::{
 };
 use crate::engine::outcome::Scorer;
 use crate::engine::rng::RandomStreams;
-use crate::engine::time::Span;
 use crate::engine::traits::{Opinion, Properties, Watches};
+use crate::units::time::Span;
 
 const CLUSTER: Cluster = Cluster::monitored(5, 1);
 const OBSERVER: NodeIndex = NodeIndex(5);

@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 
 use crate::engine::cluster::NodeId;
-use crate::engine::time::Time;
 use crate::engine::traits::{Detector, HeartbeatArrival};
+use crate::units::time::Time;
 
 /// The histories of all subjects of one observer, by the id of the subject.
 ///

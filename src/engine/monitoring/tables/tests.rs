@@ -9,8 +9,8 @@ use crate::engine::monitoring::{
 use crate::engine::outcome::Scorer;
 use crate::engine::outcome::run_outcome::Outcome;
 use crate::engine::rng::{Random, RandomPurpose, RandomStreams};
-use crate::engine::time::Span;
 use crate::engine::traits::{Properties, Watches};
+use crate::units::time::Span;
 
 /// A timeout of ten seconds. If `can_shorten`, the send time of a heartbeat shortens it, so that deadlines
 /// can move earlier.

@@ -1,9 +1,9 @@
 use super::*;
 use crate::engine::network::{BurstLoss, LinkOverride};
 use crate::engine::rng::Random;
-use crate::engine::time::{Span, Time};
 use crate::engine::traits::{DegradedLinks, Latency};
 use crate::latencies::LatencyDistribution;
+use crate::units::time::{Span, Time};
 
 /// Each sample is different.
 #[derive(Debug)]

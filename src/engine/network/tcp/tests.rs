@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 
 use super::*;
 use crate::engine::rng::{RandomPurpose, RandomStreams};
-use crate::engine::time::Time;
+use crate::units::time::Time;
 
 const LINK: Link = Link { from: 3, to: 9 };
 const RTO: Span = Span::from_millis(200);

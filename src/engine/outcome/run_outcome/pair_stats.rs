@@ -1,7 +1,7 @@
 //! Results for single pairs of an observer and a subject.
 
 use crate::engine::cluster::Pair;
-use crate::engine::time::Span;
+use crate::units::time::Span;
 
 /// The maximum number of pairs that a run records separately. All pairs count in the sums.
 pub const MAX_PAIRS: usize = 100_000;

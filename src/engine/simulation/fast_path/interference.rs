@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::time::Time;
 use crate::engine::traits::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget, PauseScope};
+use crate::units::time::Time;
 
 /// The times at which faults start or end.
 pub(super) struct FaultTimes {

@@ -7,8 +7,8 @@ use crate::engine::monitoring::{FailureDetector, QuietPair};
 use crate::engine::network::StableLink;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::rng::RandomByTime;
-use crate::engine::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival};
+use crate::units::time::{Span, Time};
 
 /// The link to one receiver.
 pub(super) struct QuietLink<'a> {

@@ -1,0 +1,105 @@
+//! Faults: crashes, pauses, partitions and other things that go wrong.
+//!
+//! To add a fault:
+//!
+//! 1. Create a file beside this one. [`crash`] is a short example.
+//! 2. Add a line to the list `crate::family! { … }` below.
+//!
+//! `docs/architecture.md` contains a complete example.
+
+mod duration;
+mod schedule;
+mod selector;
+#[cfg(test)]
+mod tests;
+mod timing;
+
+use std::ops::Range;
+
+use crate::config::FileLoader;
+use crate::engine::cluster::Cluster;
+use crate::engine::rng::RandomStreams;
+use crate::engine::traits::{Fault, FaultContext, FaultEvent};
+use crate::logs::ReplayKind;
+use crate::units::time::{Span, Time};
+pub use crash::CrashProfile;
+pub use replay::ReplayEvent;
+pub use schedule::FaultSchedule;
+pub use selector::{NodeSet, Target};
+pub use timing::{FaultTiming, StartTimes};
+
+crate::family! {
+    /// The fault that `kind` in a `[[faults]]` table names.
+    pub enum FaultConfig, a "fault" read with FaultReadContext<'_>, seen as dyn Fault;
+    "crash" => crash::Crash,
+    "pause" => pause::Pause,
+    "slow" => slow::Slow,
+    "partition" => partition::Partition,
+    "degrade" => degrade::Degrade,
+    "clock" => clock_drift::ClockDrift,
+    "replay" => replay::Replay,
+}
+
+impl FaultConfig {
+    /// Whether it is a crash, so that all nodes that are up behave as without faults.
+    pub fn is_crash(&self) -> bool {
+        matches!(self, FaultConfig::Crash(_))
+    }
+
+    /// Whether it replays an event of this kind.
+    pub fn replays(&self, kind: ReplayKind) -> bool {
+        matches!(self, FaultConfig::Replay(replay) if replay.events.iter().any(|event| event.kind == kind))
+    }
+
+    /// When the fault disturbs living nodes or their messages; `None` for a crash.
+    pub fn disturbance_timing(&self) -> Option<&FaultTiming> {
+        match self {
+            FaultConfig::Pause(pause) => Some(pause.schedule().timing()),
+            FaultConfig::Slow(slow) => Some(slow.schedule.timing()),
+            FaultConfig::ClockDrift(drift) => Some(drift.schedule.timing()),
+            FaultConfig::Partition(partition) => Some(&partition.timing),
+            FaultConfig::Degrade(degrade) => Some(&degrade.timing),
+            _ => None,
+        }
+    }
+
+    /// What predictions need to know about crashes; the default for other faults.
+    pub fn crash_profile(&self) -> CrashProfile {
+        match self {
+            FaultConfig::Crash(crash) => crash.profile(),
+            _ => CrashProfile::default(),
+        }
+    }
+}
+
+/// What a fault needs to know about the scenario.
+#[derive(Clone, Copy, Debug)]
+pub struct FaultReadContext<'a> {
+    /// The nodes of all roles.
+    pub cluster: Cluster,
+    /// The members of each region, by name; `None` if the scenario defines them wrongly.
+    pub regions: Option<&'a [(String, Range<u32>)]>,
+    /// Whether the topology elects a leader.
+    pub has_leader: bool,
+    /// The duration of the run.
+    pub duration: Span,
+    /// Loads the files that the scenario names.
+    pub loader: &'a FileLoader,
+}
+
+/// Plans all faults of one run, sorted by time. Simultaneous events keep the order of the faults in the
+/// scenario.
+pub fn plan_all(
+    faults: &[FaultConfig],
+    cluster: &Cluster,
+    end: Time,
+    random_streams: RandomStreams,
+) -> Vec<(Time, FaultEvent)> {
+    let mut events: Vec<(Time, FaultEvent)> = Vec::new();
+    for (fault_index, fault) in (0..).zip(faults) {
+        let context = FaultContext { fault_index, cluster: *cluster, end, random_streams };
+        events.extend(fault.implementation().plan(&context));
+    }
+    events.sort_by_key(|(time, _)| *time);
+    events
+}

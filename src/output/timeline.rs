@@ -1,0 +1,253 @@
+//! Charts of one run: the faults of its nodes, who declared them dead, and who led.
+
+mod node_histories;
+mod shown_nodes;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+pub(super) use node_histories::{NodeHistories, NodeProblem, TimeRange, degradation_text};
+
+use super::charts::time_axis;
+use super::setup::list_text;
+use crate::engine::cluster::NodeId;
+use crate::engine::simulation::RunControl;
+use crate::engine::traits::{Authority, Opinion};
+use crate::metrics::RunRecord;
+use crate::report::Block;
+use crate::report::chart::{Chart, ConditionPeriod, Drawing, Lane, NodeCondition, OpinionPeriod};
+use crate::runner::{RunCost, RunnerError, ScenarioRunner};
+use crate::scenario::Scenario;
+use crate::units::numbers::{counted, format_number, short_duration, sort_by_number};
+use crate::units::time::Time;
+
+/// The maximum number of observers per lane.
+const MAX_OBSERVERS: usize = 4;
+/// The maximum number of periods of each kind per lane.
+const MAX_PER_LANE: usize = 100;
+/// A run is only simulated again if it has fewer events and needs less memory than this.
+const MAX_EVENTS_TO_REPEAT: f64 = 2e7;
+const MAX_BYTES_TO_REPEAT: f64 = 2e9;
+
+/// What happened to some nodes in one run.
+pub struct Timeline<'a> {
+    scenario: &'a Scenario,
+    replication: u32,
+    nodes: Vec<NodeId>,
+    histories: NodeHistories,
+    /// The end of the recorded events, in seconds.
+    end: f64,
+}
+
+impl<'a> Timeline<'a> {
+    /// Simulates the first run with a wrong opinion, or else with a crash, twice again: to choose nodes, and to record
+    /// their events. Returns `None` if that would take too long.
+    pub fn simulate(
+        scenario: &'a Scenario,
+        records: &[RunRecord],
+        control: &RunControl,
+    ) -> Result<Option<Timeline<'a>>, RunnerError> {
+        let runner = ScenarioRunner { scenario, by_second: false };
+        let RunCost { events, memory_bytes, .. } = RunCost::of(&runner);
+        if events > MAX_EVENTS_TO_REPEAT || memory_bytes > MAX_BYTES_TO_REPEAT {
+            return Ok(None);
+        }
+        let chosen = records
+            .iter()
+            .min_by_key(|run| (run.outcome.wrong_opinions_total() == 0, run.outcome.crashes.is_empty()));
+        let replication = chosen.map_or(0, |run| run.replication);
+        let simulate = |filter| runner.simulate(replication, filter, control).ok_or(RunnerError::Interrupted);
+        let nodes = shown_nodes::choose(scenario, replication, &simulate(None)?.outcome);
+        let log = simulate(Some(shown_nodes::event_filter(&nodes)))?.event_log;
+        let end = log
+            .events
+            .last()
+            .filter(|_| log.omitted > 0)
+            .map_or(Time::ZERO + scenario.duration, |last| last.at);
+        let histories =
+            NodeHistories::of(scenario, &log, &nodes.iter().copied().collect(), (Time::ZERO, end));
+        Ok(Some(Timeline { scenario, replication, nodes, histories, end: end.since_start().seconds() }))
+    }
+
+    /// The chart of the whole run, with a note. There is none if nothing happened.
+    pub(super) fn blocks(&self) -> Vec<Block> {
+        let window = [0.0, self.end];
+        let lanes = self.lanes(window);
+        if lanes.iter().all(|lane| lane.states.is_empty() && lane.opinions.is_empty()) {
+            return Vec::new();
+        }
+        let count =
+            |is: fn(&OpinionPeriod) -> bool| lanes.iter().filter(|lane| lane.opinions.iter().any(is)).count();
+        let (dead, wrong) = (count(|opinion| opinion.dead), count(|opinion| opinion.dead && opinion.wrong));
+        let title = format!("The cluster declares {dead} of these nodes dead, {wrong} of them while alive");
+        let note = format!(
+            "A lane shows at most {MAX_OBSERVERS} observers. hbsim why explains a wrong opinion, and hbsim trace lists all events."
+        );
+        vec![Block::Chart(self.chart(title, lanes, window, 0.0)), Block::Note(note)]
+    }
+
+    /// Who declares whom dead during the first partition.
+    pub(super) fn first_partition(&self) -> Chart {
+        let partition = self.first_fault().map_or([0.0, self.end], TimeRange::seconds);
+        let mut subjects: BTreeMap<BTreeSet<String>, Vec<String>> = BTreeMap::new();
+        for node in &self.nodes {
+            let declarations = self.opinions(*node, partition).filter(|opinion| opinion.dead);
+            let observers: BTreeSet<String> = declarations.map(|opinion| opinion.observer).collect();
+            if !observers.is_empty() {
+                subjects.entry(observers).or_default().push(self.scenario.node_name(*node));
+            }
+        }
+        let names = |names: Vec<String>, many: &str| {
+            if names.len() > 4 { format!("{} {many}", names.len()) } else { list_text(&names) }
+        };
+        let clause = |(observers, subjects): (BTreeSet<String>, Vec<String>)| {
+            let verb = if observers.len() == 1 { "declares" } else { "declare" };
+            format!(
+                "{} {verb} {} dead",
+                names(Vec::from_iter(observers), "observers"),
+                names(subjects, "of these nodes")
+            )
+        };
+        let title = match subjects.len() {
+            0 => "None of these nodes is declared dead".to_owned(),
+            1 | 2 => subjects.into_iter().map(clause).collect::<Vec<_>>().join("; "),
+            _ => format!("{} of these nodes are declared dead", subjects.values().flatten().count()),
+        };
+        let window = self.around(partition);
+        self.chart(title, self.lanes(window), window, partition[0])
+    }
+
+    /// Who leads around the first fault if that brings a new leader, and otherwise in the whole run.
+    pub(super) fn leaders(&self) -> Chart {
+        let terms = &self.histories.leadership;
+        let takeover = self.first_fault().and_then(|fault| {
+            let old = terms
+                .iter()
+                .rfind(|term| term.from <= fault.from)
+                .filter(|term| term.value == fault.value.node)?;
+            let new = terms.iter().find(|term| term.from > fault.from && term.from < fault.until)?;
+            Some((fault, old, new))
+        });
+        let (title, window) = match takeover {
+            Some((fault, old, new)) => {
+                let ([start, _], [_, old_end], [new_start, _]) =
+                    (fault.seconds(), old.seconds(), new.seconds());
+                let [old, new] = [old, new].map(|term| self.scenario.node_name(term.value));
+                let happens = match fault.value.condition {
+                    NodeCondition::Crashed => "crashes".to_owned(),
+                    other => format!("is {}", other.name()),
+                };
+                let mut title =
+                    format!("{new} takes over {} after {old} {happens}", short_duration(new_start - start));
+                if old_end > new_start {
+                    title +=
+                        &format!(", but {old} leads for another {}", short_duration(old_end - new_start));
+                }
+                (title, self.around([start, old_end.max(new_start)]))
+            }
+            None => (
+                format!("These nodes win {} in one run", counted(terms.len() as f64, "election")),
+                [0.0, self.end],
+            ),
+        };
+        let lanes = self.lanes(window).into_iter().map(|lane| Lane { opinions: Vec::new(), ..lane });
+        self.chart(title, lanes.collect(), window, takeover.map_or(0.0, |(fault, ..)| fault.seconds()[0]))
+    }
+
+    /// The first crash or partition, or else the first other fault.
+    fn first_fault(&self) -> Option<&TimeRange<NodeProblem>> {
+        let faults =
+            self.histories.problems.iter().filter(|fault| fault.until > Time::ZERO + self.scenario.warmup);
+        faults.min_by_key(|fault| {
+            !matches!(fault.value.condition, NodeCondition::Crashed | NodeCondition::Partitioned)
+        })
+    }
+
+    /// A period with some time before and after it.
+    fn around(&self, [from, until]: [f64; 2]) -> [f64; 2] {
+        let margin = (until - from) / 4.0;
+        [(from - margin).max(0.0), (until + margin).min(self.end)]
+    }
+
+    /// A chart of these lanes, with times since `origin`. It ends early if a lane would be too crowded.
+    fn chart(&self, title: String, mut lanes: Vec<Lane>, window: [f64; 2], origin: f64) -> Chart {
+        let [from, mut until] = window.map(|time| time - origin);
+        for lane in &mut lanes {
+            let states = lane.states.iter_mut().flat_map(|state| [&mut state.from, &mut state.until]);
+            let opinions =
+                lane.opinions.iter_mut().flat_map(|opinion| [&mut opinion.from, &mut opinion.until]);
+            states.chain(opinions).for_each(|time| *time -= origin);
+
+            let states = lane.states.drain(MAX_PER_LANE.min(lane.states.len())..).map(|state| state.from);
+            let opinions =
+                lane.opinions.drain(MAX_PER_LANE.min(lane.opinions.len())..).map(|opinion| opinion.from);
+            until = states.chain(opinions).fold(until, f64::min);
+        }
+        let since = if origin > 0.0 { " since the fault" } else { "" };
+        let mut label = format!("time{since} in run {}", self.replication);
+        let all = self.scenario.cluster().nodes();
+        if lanes.len() < all as usize {
+            label += &format!(" ({} of {} nodes)", lanes.len(), format_number(all.into()));
+        }
+        let summary =
+            format!("Each lane shows a node from {} to {}.", short_duration(from), short_duration(until));
+        Chart { title, summary, drawing: Drawing::Lanes { x: time_axis(label), lanes, from, until } }
+    }
+
+    fn lanes(&self, window: [f64; 2]) -> Vec<Lane> {
+        let lane = |node: &NodeId| {
+            let mut opinions: Vec<OpinionPeriod> = self.opinions(*node, window).collect();
+            let mut observers = BTreeSet::new();
+            opinions.retain(|opinion| {
+                observers.contains(&opinion.observer)
+                    || (observers.len() < MAX_OBSERVERS && observers.insert(opinion.observer.clone()))
+            });
+            sort_by_number(&mut opinions, |opinion| opinion.from);
+            Lane { name: self.scenario.node_name(*node), states: self.states(*node, window), opinions }
+        };
+        self.nodes.iter().map(lane).collect()
+    }
+
+    /// The faults of a node, and its terms as the leader.
+    fn states(&self, node: NodeId, [start, end]: [f64; 2]) -> Vec<ConditionPeriod> {
+        let period = |[from, until]: [f64; 2], condition, note: &str| ConditionPeriod {
+            from,
+            until,
+            condition,
+            note: note.to_owned(),
+        };
+        let faults = self.histories.problems.iter().filter(|fault| fault.value.node == node);
+        let faults = faults.map(|fault| period(fault.seconds(), fault.value.condition, &fault.value.note));
+        let terms = self.histories.leadership.iter().filter(|term| term.value == node);
+        let terms = terms.map(|term| period(term.seconds(), NodeCondition::Leader, ""));
+        let mut states: Vec<_> =
+            faults.chain(terms).filter(|state| state.from < end && state.until > start).collect();
+        sort_by_number(&mut states, |state| state.from);
+        states
+    }
+
+    /// What observers think of a node. Where a protocol decides, the opinion of one observer is only a suspicion.
+    fn opinions(&self, node: NodeId, [start, end]: [f64; 2]) -> impl Iterator<Item = OpinionPeriod> {
+        let NodeHistories { problems, opinions, declarations, .. } = &self.histories;
+        let each_decides = self.scenario.topology_properties().authority == Authority::FirstObserver;
+        let crashes = problems
+            .iter()
+            .filter(|fault| fault.value.node == node && fault.value.condition == NodeCondition::Crashed);
+        let crashes: Vec<[f64; 2]> = crashes.map(TimeRange::seconds).collect();
+        let declarations = declarations
+            .iter()
+            .filter(move |_| !each_decides)
+            .map(|range| (range.value, range.seconds(), true));
+        let opinions = opinions.iter().map(move |range| {
+            (range.value.pair, range.seconds(), each_decides && range.value.opinion == Opinion::Dead)
+        });
+        let shown = declarations
+            .chain(opinions)
+            .filter(move |(pair, [from, until], _)| pair.subject == node && *from < end && *until > start);
+        shown.map(move |(pair, [from, until], dead)| {
+            let wrong = !crashes.iter().any(|[crash, restart]| (*crash..*restart).contains(&from));
+            OpinionPeriod { observer: self.scenario.node_name(pair.observer), from, until, dead, wrong }
+        })
+    }
+}
