@@ -20,7 +20,7 @@ mod trace;
 mod tuning;
 mod why;
 
-pub use comparison::{ComparedScenario, comparison_report, differences_table, write_comparison};
+pub use comparison::{ComparedScenario, comparison_report, write_comparison};
 pub use conditions::conditions_notes;
 pub use expectations::{ExpectationResult, check_expectation};
 pub use explanation::Explanation;

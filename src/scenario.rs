@@ -113,8 +113,6 @@ crate::table! {
         /// `None` if the topology detects failures itself.
         #[serde(flatten)]
         pub policy: Option<DeclarationPolicy> = keys_of::<DeclarationPolicy>() => has_detector.then_some(policy),
-        /// A node that is declared dead again within this time counts as flapping.
-        pub flap_within: Span = default(Span::from_secs(60)).above(0),
     }
     check VerdictConfig::check;
 }

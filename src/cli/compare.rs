@@ -7,17 +7,13 @@ use super::error::{CliError, print_to_stderr};
 use super::execution::Execution;
 use crate::config::printable;
 use crate::metrics::RunRecord;
-use crate::output::{ComparedScenario, Summary, comparison_report, differences_table, write_comparison};
+use crate::output::{ComparedScenario, Summary, comparison_report, write_comparison};
 use crate::report::Report;
 use crate::runner::{CellResult, Experiment, Plan, ScenarioText};
 use crate::scenario::Scenario;
 
 pub(super) fn compare(arguments: &CompareArguments) -> Result<(), CliError> {
     let output = &arguments.options.output;
-    if arguments.differences && output.format == OutputFormat::Table {
-        let reason = "error: --differences needs --format csv or json; in text, --all shows the differences";
-        return Err(CliError::InvalidInput(reason.to_owned()));
-    }
     let inputs = ComparisonInputs::read(arguments)?;
     print_warnings(&inputs.scenarios, output.quiet);
     let mut execution = start(arguments, &inputs.scenarios, &inputs.paths)?;
@@ -27,10 +23,7 @@ pub(super) fn compare(arguments: &CompareArguments) -> Result<(), CliError> {
         write_comparison(folder, &compared, output.all_columns)?;
         execution.finish_folder([("digests", digests(&compared))])?;
     }
-    let data = match arguments.differences {
-        true => differences_table(&compared),
-        false => Summary::table(compared.iter().map(|one| &one.summary)),
-    };
+    let data = Summary::table(compared.iter().map(|one| &one.summary));
     let report = Report { data, ..comparison_report(&compared, execution.experiment.command.clone()) };
     let reported = execution.write_report(&report);
     // The result is printed even if the report could not be written.

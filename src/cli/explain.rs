@@ -50,10 +50,8 @@ struct RunsWithPairs(Vec<RunRecord>);
 
 impl RunSink for RunsWithPairs {
     fn add(&mut self, record: &RunRecord) -> io::Result<()> {
-        let pairs = record.outcome.pairs.clone();
         let mut record = record.clone();
         record.drop_details();
-        record.outcome.pairs = pairs;
         self.0.push(record);
         Ok(())
     }

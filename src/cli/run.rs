@@ -5,7 +5,6 @@ use std::io;
 use super::arguments::{OutputFormat, OutputOptions, RunArguments};
 use super::error::{CliError, print_to_stderr};
 use super::execution::Execution;
-use crate::engine::outcome::run_outcome::MAX_PAIRS;
 use crate::metrics::RunRecord;
 use crate::output::{
     ChartData, RunFiles, RunReport, Summary, Timeline, check_expectation, write_csv, write_runs_csv,
@@ -58,7 +57,7 @@ pub(super) struct RunResults {
     summary: Summary,
     chart_data: ChartData,
     /// The numbers of wrong opinions and of pairs that the tables do not list.
-    left_out: [u64; 2],
+    left_out: u64,
 }
 
 impl RunResults {
@@ -73,8 +72,7 @@ impl RunResults {
         let mut files = execution.folder().map(create_files).transpose()?;
         let mut chart_data = ChartData::of(&scenario);
         execution.simulate(&plan, &mut [&mut files, &mut chart_data])?;
-        let left_out =
-            files.as_ref().map_or([0; 2], |files| [files.wrong_opinions_left_out, files.pairs_left_out]);
+        let left_out = files.as_ref().map_or(0, |files| files.wrong_opinions_left_out);
         files.map_or(Ok(()), RunFiles::finish)?;
         let CellResult { records, .. } = execution.result(&plan, 0)?;
         execution.report_budget(records.len() as u64, scenario.replications.into(), "runs")?;
@@ -86,16 +84,10 @@ impl RunResults {
     fn finish_folder(&self, execution: &mut Execution<'_>, output: &OutputOptions) -> Result<(), CliError> {
         let OutputOptions { quiet, all_columns, .. } = *output;
         let Some(folder) = execution.folder() else { return Ok(()) };
-        let [wrong_opinions, pairs] = self.left_out;
+        let wrong_opinions = self.left_out;
         if wrong_opinions > 0 && !quiet {
             print_to_stderr(format_args!(
                 "note: {wrong_opinions} wrong opinions were counted but are not listed in wrong_opinions.csv"
-            ));
-        }
-        if pairs > 0 && !quiet {
-            print_to_stderr(format_args!(
-                "note: {pairs} wrong opinions and crashes were counted but are not listed in pairs.csv, which is limited \
-                 to {MAX_PAIRS} pairs per run"
             ));
         }
         write_csv(&Summary::table([&self.summary]), all_columns, folder.file("summary.csv")?)?;
@@ -107,7 +99,6 @@ impl RunResults {
             ("replications", self.summary.replications.into()),
             ("digest", self.summary.digest.to_string().into()),
             ("wrong_opinions_left_out", (wrong_opinions as i64).into()),
-            ("pairs_left_out", (pairs as i64).into()),
         ])
     }
 

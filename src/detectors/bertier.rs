@@ -9,8 +9,6 @@
 //! in time. If heartbeats arrive earlier than before, the margin can be negative.
 //!
 //! - `phi`: a larger value tolerates later heartbeats and detects crashes later.
-//! - `beta`: the weight of the average error of the estimate.
-//! - `gamma`: a larger value adapts faster, and lets a single late heartbeat widen the margin more.
 //! - `window`: see [`super::chen`].
 
 use super::arrival_estimate::{ArrivalEstimate, offset_time};
@@ -20,13 +18,12 @@ use crate::config::default;
 use crate::units::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival};
 
+/// The weight of the newest heartbeat in the moving averages, as in the paper.
+const GAMMA: f64 = 0.1;
+
 crate::table! {
     /// The expected arrival of the next heartbeat plus a margin that adapts to the network.
     pub struct Bertier(heartbeats: HeartbeatTiming) {
-        /// The weight of the average delay in the margin.
-        beta: f64 = default(1.0).between(0, 1000),
-        /// The weight of the newest heartbeat. A larger value adapts faster.
-        gamma: f64 = default(0.1).between(1e-6, 1),
         /// The weight of the variation of the delay in the margin. A larger value tolerates later heartbeats.
         phi: f64 = default(4.0).between(1e-6, 1000),
         /// How many heartbeats the estimate uses.
@@ -49,7 +46,7 @@ pub struct History {
 impl Bertier {
     /// How much later than expected a heartbeat may arrive, in nanoseconds.
     fn margin(&self, history: &History) -> f64 {
-        self.beta * history.mean_error + self.phi * history.error_deviation
+        history.mean_error + self.phi * history.error_deviation
     }
 }
 
@@ -65,8 +62,8 @@ impl Detector for Bertier {
             return;
         };
         let error = late - history.mean_error;
-        history.mean_error += self.gamma * error;
-        history.error_deviation += self.gamma * (error.abs() - history.error_deviation);
+        history.mean_error += GAMMA * error;
+        history.error_deviation += GAMMA * (error.abs() - history.error_deviation);
     }
 
     fn resets_after_restart(&self) -> bool {
@@ -128,7 +125,7 @@ mod tests {
     use crate::engine::rng::{Random, RandomPurpose, RandomStreams};
 
     fn bertier(interval: u64, window: u32, phi: f64) -> Bertier {
-        Bertier { beta: 1.0, gamma: 0.1, phi, window, interval: Span::from_secs(interval) }
+        Bertier { phi, window, interval: Span::from_secs(interval) }
     }
 
     fn at(seconds: f64) -> Time {
@@ -303,16 +300,18 @@ mod tests {
         }
     }
 
-    /// Heartbeats that arrive earlier and earlier move the deadline forward, even before the last arrival.
+    /// Heartbeats that arrive earlier and earlier move the deadline forward.
     #[test]
     fn a_margin_may_be_negative() {
-        let detector = Bertier { beta: 1000.0, gamma: 1.0, phi: 1e-6, ..bertier(1, 100, 4.0) };
+        let detector = bertier(1, 100, 1e-6);
         let mut history = detector.start(at(0.0));
         for number in 0..50_u32 {
             let sent = f64::from(number);
             detector.heartbeat_received(&mut history, heartbeat(sent, sent + 5.0 - 0.1 * sent));
         }
         assert!(detector.margin(&history) < 0.0);
-        assert_eq!(detector.deadline(&history), Time::ZERO, "never before the start");
+        assert!(detector.deadline(&history) < history.estimate.next_arrival(detector.interval));
+ history.mean_error *= 1000.0;
+ assert_eq!(detector.deadline(&history), Time::ZERO, "never before the start");
     }
 }

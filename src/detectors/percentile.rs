@@ -1,8 +1,8 @@
 //! A timeout that adapts to the latency of messages.
 //!
 //! It compares a high percentile of the latencies of the last `window` with the median. If the ratio exceeds
-//! `raise_above`, latencies vary a lot, and the timeout is raised by half. If the ratio is less than
-//! `lower_below`, the timeout is lowered by a quarter. After each change it stays the same for at least
+//! 2, latencies vary a lot, and the timeout is raised by half. If the ratio is less than
+//! 1.5, the timeout is lowered by a quarter. After each change it stays the same for at least
 //! `hold`.
 //!
 //! The rule sees how much latencies *vary*: neither how long they are, nor how many messages are lost. A
@@ -18,6 +18,14 @@ use crate::config::{TableReader, default, optional, required};
 use crate::units::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival};
 
+/// The percentile that is compared with the median.
+const PERCENTILE: f64 = 0.95;
+/// The timeout is raised by `RAISE_BY` if the percentile is more than this many medians.
+const RAISE_ABOVE: f64 = 2.0;
+const RAISE_BY: f64 = 0.5;
+/// The timeout is lowered if the percentile is less than this many medians.
+const LOWER_BELOW: f64 = 1.5;
+
 crate::table! {
     /// A timeout after the last heartbeat that adapts to the variation of the latency.
     pub struct Percentile(heartbeats: HeartbeatTiming) {
@@ -32,15 +40,7 @@ crate::table! {
         window: Span = default(Span::from_secs(60)).above(0),
         /// The minimum time between two changes, and before the first.
         hold: Span = default(Span::from_secs(300)),
-        /// The percentile that is compared with the median.
-        percentile: f64 = default(0.95).between(0.5, 1),
-        /// Raises the timeout if the percentile is more than this many medians.
-        raise_above: f64 = default(2.0).between(1, 1e6),
-        /// The share by which it is raised.
-        raise_by: f64 = default(0.5).between(0.001, 1000),
-        /// Lowers the timeout if the percentile is less than this many medians. Must be less than `raise_above`.
-        lower_below: f64 = default(1.5).between(1, 1e6),
-        /// The share by which it is lowered.
+        /// The share by which the timeout is lowered.
         lower_by: f64 = default(0.25).between(0.001, 0.999),
         #[serde(skip)]
         interval: Span => heartbeats.interval,
@@ -63,7 +63,7 @@ pub struct History {
 
 impl Percentile {
     fn check(&mut self, table: &TableReader<'_>, _: &HeartbeatTiming) {
-        let Percentile { timeout, min, max, window, interval, raise_above, lower_below, .. } = *self;
+        let Percentile { timeout, min, max, window, interval, .. } = *self;
         if min > timeout {
             let reason = format!("min {min} must not exceed timeout {timeout}");
             table.report("min", reason, "lower min or raise timeout");
@@ -71,10 +71,6 @@ impl Percentile {
         if max < timeout {
             let reason = format!("max {max} must not be below timeout {timeout}");
             table.report("max", reason, "raise max or lower timeout");
-        }
-        if lower_below >= raise_above {
-            let reason = format!("lower_below {lower_below} must be less than raise_above {raise_above}");
-            table.report("lower_below", reason, "lower lower_below or raise raise_above");
         }
         if window < interval.times(2) {
             let reason = format!("window {window} is too short: heartbeats come every {interval}");
@@ -92,9 +88,9 @@ impl Percentile {
     /// The new timeout, if the high percentile and the median are these (in nanoseconds).
     fn adapted(&self, timeout: Span, slow: u64, median: u64) -> Span {
         let (slow, median) = (slow as f64, median as f64);
-        if slow > self.raise_above * median {
-            timeout.scaled(1.0 + self.raise_by).min(self.max)
-        } else if slow < self.lower_below * median {
+        if slow > RAISE_ABOVE * median {
+            timeout.scaled(1.0 + RAISE_BY).min(self.max)
+        } else if slow < LOWER_BELOW * median {
             timeout.scaled(1.0 - self.lower_by).max(self.min)
         } else {
             timeout
@@ -124,7 +120,7 @@ impl Detector for Percentile {
         if now < history.last_change.saturating_add(self.hold) {
             return;
         }
-        let (slow, median) = (history.latencies.quantile(self.percentile), history.latencies.quantile(0.5));
+        let (slow, median) = (history.latencies.quantile(PERCENTILE), history.latencies.quantile(0.5));
         let timeout = self.adapted(history.timeout, slow, median);
         if timeout != history.timeout {
             history.timeout = timeout;
@@ -164,7 +160,7 @@ impl Advice for Percentile {
     }
 
     fn to_detect_sooner(&self, _: Span) -> String {
-        "a lower max limits the timeout, a higher raise_above or a longer window raises it less often, and a lower min \
+        "a lower max limits the timeout, a longer window raises it less often, and a lower min \
          lets it fall further"
             .to_owned()
     }

@@ -231,7 +231,7 @@ impl<D: Detector> FailureDetector<D> {
         for (slot, subject) in watched_pairs.slots_of(node_order, observer) {
             subjects[slot].next_check = Time::NEVER;
             if std::mem::take(&mut subjects[slot].is_watched) {
-                scorer.unwatched(IndexPair { observer, subject }.ids(node_order), now);
+                scorer.unwatched(IndexPair { observer, subject }.ids(node_order).subject, now);
             }
         }
         self.tables.observer_crashed(observer);
@@ -276,7 +276,7 @@ impl<D: Detector> FailureDetector<D> {
         self.subjects[slot] = WatchedSubject::watched_since(&self.policy.detector, now);
         self.adjustments.start(&self.policy.detector, slot, now);
         if !was_watched {
-            self.scorer.watched(ids, now);
+            self.scorer.watched(ids.subject, now);
         }
         self.reset_recovery(pair, Some(slot));
         self.schedule_check(pair, Some(slot), now)
@@ -290,7 +290,7 @@ impl<D: Detector> FailureDetector<D> {
         self.log(now, Event::WatchingEnded(ids));
         self.update_declaration_queue((pair.observer, ids.subject), slot, false, now);
         if std::mem::take(&mut self.subjects[slot].is_watched) {
-            self.scorer.unwatched(ids, now);
+            self.scorer.unwatched(ids.subject, now);
         }
         self.subjects[slot] = WatchedSubject::unwatched(&self.policy.detector);
     }

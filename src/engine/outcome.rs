@@ -8,7 +8,6 @@ mod crashes;
 mod dissemination;
 mod leadership;
 pub mod message_counts;
-mod pair_stats_table;
 pub mod run_outcome;
 mod wrong_opinions;
 
@@ -22,7 +21,9 @@ use availability::SplitBrain;
 use crashes::OpenCrash;
 pub use leadership::ElectionRole;
 use leadership::Leaders;
-use pair_stats_table::PairStatsTable;
+
+/// A node that is declared dead again within this time counts as flapping.
+pub const FLAP_WITHIN: Span = Span::from_secs(60);
 
 /// What an observer knew when it suspected a node or declared it dead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -74,7 +75,6 @@ pub struct Scorer {
     /// Only the crashes of nodes below this number count.
     counted_nodes: u32,
     authority: Authority,
-    flap_within: Span,
     /// The end of the warm-up. Results count from here on.
     count_from: Time,
     /// Opinions of all nodes that an observer has ever considered dead.
@@ -104,8 +104,6 @@ pub struct Scorer {
     counted_until: Time,
     /// Crashes of nodes that have not restarted, by node.
     open_crashes: BTreeMap<NodeId, OpenCrash>,
-    /// Results for each pair.
-    pair_stats: PairStatsTable,
     outcome: Outcome,
 }
 
@@ -116,9 +114,8 @@ impl Scorer {
     pub const BYTES_PER_OPINION: usize =
         (2 * size_of::<NodeId>() + size_of::<OpinionTimes>() + size_of::<Time>()) * 3 / 2;
 
-    /// Creates a scorer. Results count from `count_from` on. A node that is declared dead again within `flap_within`
-    /// after it was trusted counts as flapping.
-    pub fn new(cluster: Cluster, properties: &Properties, flap_within: Span, count_from: Time) -> Scorer {
+    /// Creates a scorer. Results count from `count_from` on.
+    pub fn new(cluster: Cluster, properties: &Properties, count_from: Time) -> Scorer {
         let (counted_nodes, pairs) = (properties.subjects(cluster), properties.counted_pairs(cluster));
         // Whether observers watch individual nodes with a detector.
         let watched = matches!(properties.watches, Watches::Groups(_) | Watches::Some(_));
@@ -131,7 +128,6 @@ impl Scorer {
         Scorer {
             counted_nodes,
             authority: properties.authority,
-            flap_within,
             count_from,
             subjects: BTreeMap::new(),
             declaring_observers: BTreeSet::new(),
@@ -147,7 +143,6 @@ impl Scorer {
             split_brain: SplitBrain::default(),
             counted_until: Time::ZERO,
             open_crashes: BTreeMap::new(),
-            pair_stats: PairStatsTable::default(),
             outcome,
         }
     }
@@ -217,12 +212,9 @@ impl Scorer {
     }
 
     /// An observer starts to watch a subject.
-    pub fn watched(&mut self, Pair { observer, subject }: Pair, now: Time) {
+    pub fn watched(&mut self, subject: NodeId, now: Time) {
         let Some(observers) = self.observer_counts.get(subject.index()).copied() else { return };
         self.add_time_until(now);
-        if now != self.last_started(observer) {
-            self.pair_stats.watching_changed(observer);
-        }
         self.observer_counts[subject.index()] = observers + 1;
         self.unwatched -= u64::from(observers == 0);
         self.unwatched_up -= u32::from(observers == 0 && !self.down[subject.index()]);
@@ -230,12 +222,9 @@ impl Scorer {
     }
 
     /// An observer stops watching a subject.
-    pub fn unwatched(&mut self, Pair { observer, subject }: Pair, now: Time) {
+    pub fn unwatched(&mut self, subject: NodeId, now: Time) {
         let Some(observers) = self.observer_counts.get(subject.index()).copied() else { return };
         self.add_time_until(now);
-        if !self.down[observer.index()] {
-            self.pair_stats.watching_changed(observer);
-        }
         self.observer_counts[subject.index()] = observers - 1;
         self.unwatched += u64::from(observers == 1);
         self.unwatched_up += u32::from(observers == 1 && !self.down[subject.index()]);
@@ -281,8 +270,6 @@ impl Scorer {
             self.cut_off_false_downtime(subject, end);
         }
         self.add_split_brain_time(end);
-        let (pairs, omitted) = self.pair_stats.finish((self.count_from, end), !self.pairs_are_watched);
-        (self.outcome.pairs, self.outcome.pairs_omitted) = (pairs, omitted);
         self.outcome.leadership = self.leaders.map(|leaders| leaders.finish(end));
         self.outcome.crashes.sort_by_key(|crash| (crash.at, crash.node));
         self.outcome.end = end;

@@ -35,7 +35,7 @@ use super::outcome::run_outcome::Outcome;
 use super::periodic_timers::PeriodicTimers;
 use super::rng::RandomStreams;
 use super::traits::{Detector, FaultEvent, Properties, Topology};
-use crate::units::time::{Span, Time};
+use crate::units::time::Time;
 use connection_close::ConnectionClose;
 use fast_path::FastPath;
 use node_context::NodeContext;
@@ -61,14 +61,6 @@ pub struct Run<'a> {
     pub counts_by_second: bool,
     /// The events to record, if any.
     pub event_filter: Option<EventFilter>,
-}
-
-/// How failures are detected in a run.
-pub struct DetectionSettings<D> {
-    /// The detector, and how its deadlines are checked and acted on.
-    pub policy: MonitoringPolicy<D>,
-    /// A node that is declared dead again within this time after it was trusted counts as flapping.
-    pub flap_within: Span,
 }
 
 /// The result of a run.
@@ -132,7 +124,7 @@ impl Reported {
 pub fn simulate<T: Topology, D: Detector>(
     topology: &T,
     run: &Run<'_>,
-    settings: &[DetectionSettings<D>],
+    settings: &[MonitoringPolicy<D>],
     control: &RunControl,
 ) -> Option<Vec<RunResult>> {
     let properties = topology.properties(run.cluster);
@@ -148,13 +140,12 @@ fn failure_detector<D: Detector>(
     run: &Run<'_>,
     properties: &Properties,
     id: DetectorId,
-    settings: &DetectionSettings<D>,
+    settings: &MonitoringPolicy<D>,
 ) -> FailureDetector<D> {
     let Run { cluster, network, random_streams, count_from, .. } = *run;
-    let scorer = Scorer::new(cluster, properties, settings.flap_within, count_from);
+    let scorer = Scorer::new(cluster, properties, count_from);
     let channels = (network.channel_count(), network.required_channels);
-    let mut detector =
-        FailureDetector::new(&settings.policy, cluster, properties, channels, random_streams, scorer);
+    let mut detector = FailureDetector::new(&settings, cluster, properties, channels, random_streams, scorer);
     detector.id = id;
     detector
 }

@@ -27,6 +27,9 @@ use crate::units::time::{Span, Time};
 // Topologies
 // ---------------------------------------------------------------------------------------------------------
 
+/// The size of a message without tables and updates.
+pub const MESSAGE_BYTES: u64 = 64;
+
 /// A protocol: which node sends what to which other node, and which nodes watch each other.
 ///
 /// `&self` holds the settings from the `[topology]` table. `Node` is the memory of one node; a restart creates it
@@ -98,7 +101,7 @@ pub trait Topology: Sync {
         0
     }
 
-    /// How much larger a message is than [`Properties::message_bytes`].
+    /// How much larger a message is than [`MESSAGE_BYTES`].
     fn extra_bytes(&self, _message: &Self::Message) -> u64 {
         0
     }
@@ -151,8 +154,6 @@ pub trait Topology: Sync {
 /// What the engine must know about a topology before the run. The defaults describe members that send heartbeats.
 #[derive(Clone, Debug, Default)]
 pub struct Properties {
-    /// The size of a message on the wire, in bytes.
-    pub message_bytes: u64,
     /// The kind of messages that need the application, and not only the heartbeat thread. If the application is
     /// paused, they wait.
     pub application_message: Option<usize>,

@@ -38,8 +38,6 @@ crate::table! {
         column: Option<Column> = optional().or("required for `csv` and `tsv`"),
         /// The unit of plain numbers. Without it, each value needs its own, such as `12.3ms`.
         unit: Option<Unit> = optional(),
-        /// Whether the values are round-trip times, so that half of each is the latency.
-        halve: Option<bool> = optional().or("`true` for `ping`, otherwise `false`"),
         /// The values in ascending order; at least one.
         #[serde(skip)]
         delays: Arc<[Span]> => Arc::default(),
@@ -105,10 +103,7 @@ impl Empirical {
             Ok(delays) => delays,
             Err(DelayFileError { key, reason, help }) => return table.report(key, reason, help),
         };
-        if self.format != Format::JvmGc {
-            self.halve.get_or_insert(self.format == Format::Ping);
-        }
-        if self.halve == Some(true) {
+        if self.format == Format::Ping {
             values.iter_mut().for_each(|value| *value = Span::from_nanos(value.nanos() / 2));
         }
         values.sort_unstable();
@@ -131,9 +126,6 @@ impl Empirical {
         }
         if self.unit.is_some() && matches!(self.format, Format::Ping | Format::JvmGc) {
             table.report("unit", format!("format \"{word}\" contains units"), "leave unit out");
-        }
-        if self.halve.is_some() && self.format == Format::JvmGc {
-            table.report("halve", "a pause is not a round trip", "leave halve out");
         }
     }
 }
@@ -232,10 +224,10 @@ impl fmt::Display for Empirical {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let count = self.delays.len();
         let plural = if count == 1 { "" } else { "s" };
-        let half = if self.halve == Some(true) { "half of " } else { "" };
-        let noun = match (self.format, self.halve) {
-            (Format::JvmGc, _) => "pause",
-            (Format::Ping, _) | (_, Some(true)) => "round trip",
+        let half = if self.format == Format::Ping { "half of " } else { "" };
+        let noun = match self.format {
+            Format::JvmGc => "pause",
+            Format::Ping => "round trip",
             _ => "delay",
         };
         write!(f, "empirical, {half}{count} {noun}{plural} from ")?;

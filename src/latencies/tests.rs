@@ -68,11 +68,11 @@ const DISTRIBUTIONS: &[(&str, [u64; 3])] = &[
         [16_771_838, 23_993_233, 72_874_870],
     ),
     (
-        "kind = \"empirical\"\nfile = \"durations.txt\"\nformat = \"lines\"\nhalve = false",
+        "kind = \"empirical\"\nfile = \"durations.txt\"\nformat = \"lines\"",
         [1_500_000, 12_300_000, 250_000_000],
     ),
     (
-        "kind = \"empirical\"\nfile = \"numbers.txt\"\nformat = \"lines\"\nunit = \"ms\"\nhalve = false\nfloor = \"1ms\"",
+        "kind = \"empirical\"\nfile = \"numbers.txt\"\nformat = \"lines\"\nunit = \"ms\"\nfloor = \"1ms\"",
         [2_000_000, 13_300_000, 251_000_000],
     ),
     (

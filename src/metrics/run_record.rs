@@ -163,7 +163,6 @@ impl RunRecord {
     /// Frees the details that only files contain. Metrics need only the sums.
     pub fn drop_details(&mut self) {
         self.outcome.wrong_opinions = Vec::new();
-        self.outcome.pairs = Vec::new();
         self.traffic.by_second = Vec::new();
     }
 

@@ -6,7 +6,6 @@ mod rows;
 
 pub use files::write_comparison;
 pub use report::comparison_report;
-pub use rows::differences_table;
 
 use std::fmt;
 

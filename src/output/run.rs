@@ -7,7 +7,6 @@ mod distribution;
 mod facts;
 pub(super) mod files;
 mod measures;
-mod pairs;
 #[cfg(test)]
 mod tests;
 

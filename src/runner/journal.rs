@@ -16,7 +16,7 @@ use crate::files;
 use crate::metrics::RunRecord;
 
 /// The version of the file format: blocks, header and records.
-const FORMAT: u32 = 3;
+const FORMAT: u32 = 4;
 /// A file starts with this text and the version.
 const MAGIC: &str = "hbsim records, format ";
 

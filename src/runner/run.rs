@@ -5,9 +5,7 @@ use crate::engine::cluster::NodeId;
 use crate::engine::event_log::EventFilter;
 use crate::engine::monitoring::{DeclarationPolicy, MonitoringPolicy};
 use crate::engine::rng::RandomStreams;
-use crate::engine::simulation::{
-    DetectionSettings, Footprint, Run, RunControl, RunResult, footprint, simulate,
-};
+use crate::engine::simulation::{Footprint, Run, RunControl, RunResult, footprint, simulate};
 use crate::engine::traits::Topology;
 use crate::faults::plan_all;
 use crate::logs::ReplayKind;
@@ -38,7 +36,7 @@ impl ScenarioRunner<'_> {
         event_filter: Option<EventFilter>,
         control: &RunControl,
     ) -> Option<RunResult> {
-        let detectors = [detection_settings(self.scenario, self.scenario.detector.kind.detector())];
+        let detectors = [monitoring_policy(self.scenario, self.scenario.detector.kind.detector())];
         self.simulate_with(&detectors, replication, event_filter, control)?.pop()
     }
 
@@ -49,7 +47,7 @@ impl ScenarioRunner<'_> {
         replication: u32,
         control: &RunControl,
     ) -> Option<RunRecord> {
-        let detectors = [detection_settings(self.scenario, detector)];
+        let detectors = [monitoring_policy(self.scenario, detector)];
         let result = self.simulate_with(&detectors, replication, None, control)?.pop()?;
         Some(to_record(self.scenario, replication, result))
     }
@@ -57,7 +55,7 @@ impl ScenarioRunner<'_> {
     /// Simulates a replication, and returns the result of each detector.
     fn simulate_with(
         &self,
-        detectors: &[DetectionSettings<AnyDetector<'_>>],
+        detectors: &[MonitoringPolicy<AnyDetector<'_>>],
         replication: u32,
         event_filter: Option<EventFilter>,
         control: &RunControl,
@@ -108,7 +106,7 @@ pub fn run_together(
     let runner = ScenarioRunner { scenario: scenarios.first()?, by_second };
     let detectors: Vec<_> = scenarios
         .iter()
-        .map(|scenario| detection_settings(scenario, scenario.detector.kind.detector()))
+        .map(|scenario| monitoring_policy(scenario, scenario.detector.kind.detector()))
         .collect();
     let results = runner.simulate_with(&detectors, replication, None, control)?;
     let records = scenarios.iter().zip(results);
@@ -131,11 +129,11 @@ fn to_record(scenario: &Scenario, replication: u32, result: RunResult) -> RunRec
 }
 
 /// The detection settings of a scenario with its detector.
-fn detection_settings<'a>(
+fn monitoring_policy<'a>(
     scenario: &Scenario,
     detector: AnyDetector<'a>,
-) -> DetectionSettings<AnyDetector<'a>> {
-    let policy = MonitoringPolicy {
+) -> MonitoringPolicy<AnyDetector<'a>> {
+    MonitoringPolicy {
         detector,
         check: scenario.detector.check,
         at_deadline: scenario.detector.at_deadline,
@@ -143,14 +141,13 @@ fn detection_settings<'a>(
         counts_late_heartbeats: scenario.detector.counts_late_heartbeats(),
         max_delay: scenario.detector.cutoff.unwrap_or(Span::LONGEST),
         declaration: scenario.verdict.policy.unwrap_or(DeclarationPolicy::IMMEDIATE),
-    };
-    DetectionSettings { policy, flap_within: scenario.verdict.flap_within }
+    }
 }
 
 /// Calls [`simulate`] with the type of the topology.
 struct Simulate<'a> {
     run: &'a Run<'a>,
-    detectors: &'a [DetectionSettings<AnyDetector<'a>>],
+    detectors: &'a [MonitoringPolicy<AnyDetector<'a>>],
     control: &'a RunControl,
 }
 

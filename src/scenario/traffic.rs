@@ -2,7 +2,6 @@
 
 use super::{Scenario, VerdictConfig};
 use crate::detectors::DetectorConfig;
-use crate::units::time::Span;
 
 impl Scenario {
     /// A text that is equal for two scenarios if and only if they have the same traffic. `None` if the traffic depends on
@@ -17,7 +16,7 @@ impl Scenario {
             notice: String::new(),
             suggestion: String::new(),
             detector: DetectorConfig::disabled(),
-            verdict: VerdictConfig { policy: None, flap_within: Span::ZERO },
+            verdict: VerdictConfig { policy: None },
             expectations: Vec::new(),
             parameters: Vec::new(),
             rules: Vec::new(),

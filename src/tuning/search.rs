@@ -12,6 +12,7 @@ use super::goals::{Bounds, DetectionGoal, FalsePositivesGoal, Goals};
 use super::settings::{Setting, Settings};
 use super::watch::Watch;
 use crate::detectors::rounded_up;
+use crate::engine::traits::MESSAGE_BYTES;
 use crate::metrics::{RunRecord, find_estimate, summarise};
 use crate::runner::RunnerError;
 use crate::scenario::{ParameterRole, Scenario, use_conditions};
@@ -360,8 +361,7 @@ impl Tuner {
             heartbeats: trial.heartbeats(),
             at_once: trial.risks.as_ref().map_or(0, |risks| risks.at_once(disturbances)),
             messages_per_s,
-            bytes_per_s: messages_per_s
-                * self.message_bytes.unwrap_or(topology.heartbeat_schedule.message_bytes as f64),
+            bytes_per_s: messages_per_s * self.message_bytes.unwrap_or(MESSAGE_BYTES as f64),
             simulated: None,
         }
     }

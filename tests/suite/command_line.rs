@@ -8,7 +8,6 @@ mod explain;
 mod incident;
 mod other_commands;
 mod output_folder;
-mod pairs_table;
 mod plain_text;
 mod resolved_scenario;
 mod run;

@@ -55,7 +55,6 @@ fn results_do_not_depend_on_the_number_of_threads() {
     let expected = [
         "detections.csv",
         "messages.csv",
-        "pairs.csv",
         "records.part",
         "report",
         "runs.csv",
@@ -108,9 +107,7 @@ fn a_replication_does_not_depend_on_the_number_of_replications() {
     let folder = scratch("determinism-replications");
     let few = results(&folder, "few", &["--replications", "3"]);
     let many = results(&folder, "many", &[]);
-    for table in
-        ["runs.csv", "detections.csv", "wrong_opinions.csv", "pairs.csv", "messages.csv", "traffic.csv"]
-    {
+    for table in ["runs.csv", "detections.csv", "wrong_opinions.csv", "messages.csv", "traffic.csv"] {
         assert!(many[table].starts_with(&few[table]), "{table}: the first three replications differ");
         assert!(many[table].len() > few[table].len());
     }

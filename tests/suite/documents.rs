@@ -6,7 +6,7 @@
 //!   including standard error. A line `…` stands for any number of omitted lines, and ` …` at the end of a line for the rest
 //!   of the line. `\` continues a command on the next line. The exit code must be 0, unless the output contains `error: `.
 //! - **A list of commands** is a code block with the language `sh` and one command on each line. The exit code must be 0, or
-//!   the one in a comment: `# exit code 2`. To save time, simulations have only one replication.
+//!   the one in a comment: `# exits with 2`. To save time, simulations have only one replication.
 //! - **In the text**, code that starts with `hbsim ` is a command. In a table, so is the code in a column `run`, where
 //!   `hbsim run` is omitted. A word in capitals or `…` is a placeholder. For such a command, only the options are tested.
 //!   If only a command name is given, it must exist.

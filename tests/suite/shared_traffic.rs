@@ -21,7 +21,7 @@ use crate::program::project;
 pub(crate) const DETECTORS: &[(&str, &str)] = &[
     ("kind = 'timeout', timeout = '1500ms'", ""),
     ("kind = 'timeout', timeout = '3s'", ""),
-    ("kind = 'timeout', timeout = '8s'", "flap_within = '5s'"),
+    ("kind = 'timeout', timeout = '8s'", ""),
     ("kind = 'timeout', timeout = '3s', at_deadline = 'late'", ""),
     (
         "kind = 'timeout', timeout = '2s', check = { every = '1s' }, timestamp = 'noticed', at_deadline = 'late'",
@@ -29,7 +29,7 @@ pub(crate) const DETECTORS: &[(&str, &str)] = &[
     ),
     ("kind = 'misses', misses = 2", "confirm_after = '1s'"),
     ("kind = 'phi', threshold = 3", ""),
-    ("kind = 'timeout', timeout = '3s', timestamp = 'sent'", "flap_within = '1s'"),
+    ("kind = 'timeout', timeout = '3s', timestamp = 'sent'", ""),
     (
         "kind = 'timeout', timeout = '2500ms', late_heartbeats = 'count', timestamp = 'sent', cutoff = '150ms'",
         "",
@@ -294,7 +294,6 @@ fn traffic_is_shared_only_if_nothing_but_detector_and_texts_differs() {
         ("detector={ kind = \"phi\" }", true),
         ("detector.check={ every = \"1s\" }", true),
         ("verdict.confirm_after=2s", true),
-        ("verdict.flap_within=2s", true),
         ("name=other", true),
         ("about=something else", true),
         ("try=that", true),

@@ -19,9 +19,6 @@ pub(in crate::cli) struct CompareArguments {
     overrides: Overrides,
     #[command(flatten)]
     pub(in crate::cli) options: ExperimentOptions,
-    /// With --format csv or json: print the differences from the first scenario instead of the measures
-    #[arg(long)]
-    pub(in crate::cli) differences: bool,
 }
 
 /// One input of a comparison.

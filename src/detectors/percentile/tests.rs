@@ -16,10 +16,6 @@ fn minutely() -> Percentile {
         max: Span::from_secs(30),
         window: Span::from_secs(60),
         hold: Span::from_secs(60),
-        percentile: 0.95,
-        raise_above: 2.0,
-        raise_by: 0.5,
-        lower_below: 1.5,
         lower_by: 0.25,
         interval: INTERVAL,
     }
@@ -81,13 +77,9 @@ fn detector_with(keys: &str) -> Percentile {
 fn each_key_has_an_effect() {
     for (keys, slow, known) in [
         ("", 300, 9.0),
-        ("raise_by = 1.0", 300, 12.0),
-        ("raise_above = 4.0", 300, 6.0),
-        ("percentile = 0.8", 300, 4.5),
         ("max = '8s'", 300, 8.0),
         ("", 100, 4.5),
         ("lower_by = 0.1", 100, 5.4),
-        ("lower_below = 1.0", 100, 6.0),
         ("min = '5s'", 100, 5.0),
     ] {
         let found = timeouts(&detector_with(keys), &[slow])[0];

@@ -64,7 +64,7 @@ fn failure_detector<D: Detector>(
     channels: u8,
 ) -> FailureDetector<D> {
     let properties = Properties { watches, reacts_to_verdicts: true, ..Properties::default() };
-    let scorer = Scorer::new(cluster, &properties, s(60), Time::ZERO);
+    let scorer = Scorer::new(cluster, &properties, Time::ZERO);
     FailureDetector::new(policy, cluster, &properties, (channels, 1), RandomStreams::new(1, 0), scorer)
 }
 

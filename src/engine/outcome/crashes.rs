@@ -63,7 +63,6 @@ impl Scorer {
     pub fn node_crashed(&mut self, node: NodeId, pairs: u64, now: Time) {
         self.add_time_until(now);
         self.leave_split_brain(node, now);
-        self.pair_stats.node_crashed(node, now);
         self.down[node.index()] = true;
         self.pairs_up -= pairs + self.watched_pairs_of(node);
         if let Some(leaders) = &mut self.leaders {
@@ -116,7 +115,6 @@ impl Scorer {
         self.add_time_until(now);
         self.pairs_up += pairs + self.watched_pairs_of(node);
         self.reset_opinions_of(node, now);
-        self.pair_stats.node_restarted(node, now);
         self.down[node.index()] = false;
         self.restarted.insert(node, now);
         if !self.counts(node) {
@@ -222,9 +220,8 @@ impl Scorer {
         }
         let not_before_crash = |time: Time| time.max(crash.at);
         let (mut start_times, mut detection_times) = (Vec::new(), Vec::new());
-        for (observer, detection) in self.detections(&open, observers) {
+        for detection in self.detections(&open, observers).into_values() {
             let detected = detection.at.map(not_before_crash);
-            self.pair_stats.close_crash(observer, &crash, detected);
             start_times.push(detection.watched_since);
             detection_times.extend(detected);
         }

@@ -1,12 +1,9 @@
 //! The results of a run: crashes, wrong opinions with their causes, and times.
 
-mod pair_stats;
-
 use crate::engine::cluster::NodeId;
 use crate::engine::cluster::Pair;
 use crate::engine::digest::Digest;
 use crate::units::time::{Span, Time};
-pub use pair_stats::{MAX_PAIRS, PairStats};
 
 /// Why an observer suspected a living node or considered it dead.
 ///
@@ -226,10 +223,6 @@ pub struct Outcome {
     pub crashes: Vec<CrashRecord>,
     /// The first [`MAX_WRONG_OPINIONS`] wrong opinions, in the order in which they ended.
     pub wrong_opinions: Vec<WrongOpinion>,
-    /// Pairs with a wrong opinion or a crash, by number; [`MAX_PAIRS`] at most.
-    pub pairs: Vec<PairStats>,
-    /// The number of wrong opinions and crashes of all other pairs.
-    pub pairs_omitted: u64,
     /// The number of wrong opinions by cause, in the order of [`Cause::ALL`].
     pub wrong_opinions_by_cause: [u64; Cause::ALL.len()],
     /// How often the cluster marked a living node down.
@@ -267,8 +260,7 @@ pub struct Outcome {
     pub unmonitored_nanos: Option<u128>,
     /// Results about leaders; `None` if nodes do not elect one.
     pub leadership: Option<Leadership>,
-    /// A hash of all results, including wrong opinions that are not recorded in detail. [`Outcome::pairs`]
-    /// follows from the same events and is not included.
+    /// A hash of all results, including wrong opinions that are not recorded in detail.
     pub digest: Digest,
 }
 

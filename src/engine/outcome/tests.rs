@@ -1,6 +1,5 @@
 //! Short histories with known results.
 
-mod pairs;
 mod service;
 
 use super::*;
@@ -29,9 +28,9 @@ fn scorer(count_from: u64) -> Scorer {
 
 fn scorer_with_authority(authority: Authority, count_from: u64) -> Scorer {
     let properties = Properties { authority, watches: Watches::group(2..5, 0..2), ..Properties::default() };
-    let mut scorer = Scorer::new(CLUSTER, &properties, Span::from_secs(60), at(count_from));
+    let mut scorer = Scorer::new(CLUSTER, &properties, at(count_from));
     for member in CLUSTER.all_members() {
-        let watch = |observer| scorer.watched(Pair { observer, subject: member }, Time::ZERO);
+        let watch = |_observer| scorer.watched(member, Time::ZERO);
         CLUSTER.all_monitors().for_each(watch);
     }
     scorer
@@ -49,7 +48,7 @@ fn evidence(second: Option<u64>) -> SilenceEvidence {
 /// A monitor crashes and stops watching all members.
 fn crash_of_monitor(scorer: &mut Scorer, monitor: u32, now: u64) {
     scorer.node_crashed(CLUSTER.monitor(monitor), 0, at(now));
-    CLUSTER.all_members().for_each(|member| scorer.unwatched(pair(monitor, member.0), at(now)));
+    CLUSTER.all_members().for_each(|member| scorer.unwatched(member, at(now)));
 }
 
 fn finish(scorer: Scorer, end: u64) -> Outcome {
@@ -61,7 +60,7 @@ fn finish(scorer: Scorer, end: u64) -> Outcome {
 /// A scorer for three members that watch each other without a detector.
 fn scorer_of_peers() -> Scorer {
     let properties = Properties { relays_opinions: true, elects_leader: true, ..Properties::default() };
-    Scorer::new(Cluster::of_peers(3), &properties, Span::SECOND, at(0))
+    Scorer::new(Cluster::of_peers(3), &properties, at(0))
 }
 
 fn peers(observer: u32, subject: u32) -> Pair {
@@ -216,7 +215,7 @@ fn a_member_is_unmonitored_while_no_observer_that_is_up_watches_it() {
     for (monitor, second) in [(0, 10), (1, 12), (2, 15)] {
         crash_of_monitor(&mut scorer, monitor, second);
     }
-    scorer.watched(pair(0, 0), at(19));
+    scorer.watched(NodeId(0), at(19));
     assert_eq!(finish(scorer, 30).unmonitored_nanos, Some(nanos(4 + 15)));
 }
 

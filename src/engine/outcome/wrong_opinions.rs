@@ -34,7 +34,7 @@ impl Scorer {
         }
         times.considered_dead_since = now;
         let trusted_at = times.trusted_at;
-        if trusted_at != Time::NEVER && now - trusted_at <= self.flap_within && now >= self.count_from {
+        if trusted_at != Time::NEVER && now - trusted_at <= super::FLAP_WITHIN && now >= self.count_from {
             self.outcome.flaps += 1;
         }
         if self.authority == Authority::FirstObserver {
@@ -100,7 +100,6 @@ impl Scorer {
         let duration = self.counted_span(wrong_opinion.start, now);
         self.outcome.wrong_opinion_nanos += u128::from(duration.nanos());
         self.outcome.wrong_opinion_ends += u64::from(is_known);
-        self.pair_stats.end_wrong_opinion(pair, duration, is_old, is_known);
         if is_old {
             return;
         }

@@ -24,6 +24,7 @@ use crate::engine::network::StableLink;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
 use crate::engine::node_state::NodeFlag;
 use crate::engine::rng::RandomPurpose;
+use crate::engine::traits::MESSAGE_BYTES;
 use crate::engine::traits::{Detector, Properties, Topology};
 use crate::units::time::{Span, Time};
 use interference::{FaultTimes, InFlightUntil};
@@ -342,7 +343,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         links: &[QuietLink<'_>],
         rounds: &RoundTimes,
     ) -> u64 {
-        let (count, bytes) = (rounds.sent.len() as u64, self.properties.message_bytes);
+        let (count, bytes) = (rounds.sent.len() as u64, MESSAGE_BYTES);
         if self.is_measuring() {
             self.count_load(sender, &rounds.sent, links.len() as u32);
             for (link, times) in links.iter().zip(&rounds.receivers) {

@@ -9,6 +9,7 @@ use crate::engine::network::{Delivery, Link, MessageKey, Transport};
 use crate::engine::node_order::NodeIndex;
 use crate::engine::receive_queue::{Admission, WaitTimes};
 use crate::engine::rng::RandomPurpose;
+use crate::engine::traits::MESSAGE_BYTES;
 use crate::engine::traits::{Detector, Topology};
 use crate::units::time::{Span, Time};
 
@@ -24,7 +25,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         let now = self.now;
         if self.is_measuring() {
             self.count_load(in_flight.from, &[now], 1);
-            let bytes = self.properties.message_bytes + self.topology.extra_bytes(&in_flight.message);
+            let bytes = MESSAGE_BYTES + self.topology.extra_bytes(&in_flight.message);
             self.traffic.count_sent(T::message_kind(&in_flight.message), bytes, &[now]);
         }
     }

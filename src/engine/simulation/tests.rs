@@ -12,6 +12,7 @@ use crate::engine::traits::{
     Context, ElectionRole, FaultEffect, FaultTarget, HeartbeatArrival, MissedTimers,
 };
 use crate::latencies::LatencyDistribution;
+use crate::units::time::Span;
 
 /// Two members and a monitor, at which all events happen at whole seconds.
 struct RecordingTopology {
@@ -149,7 +150,7 @@ fn simulate_topology<T: Topology>(
         counts_by_second: end < 100,
         event_filter: None,
     };
-    simulate(topology, &run, &[DetectionSettings { policy, flap_within: Span::SECOND }], control)?.pop()
+    simulate(topology, &run, &[policy], control)?.pop()
 }
 
 fn crash(fault_id: u64, node: u32, refuses_connections: bool) -> FaultEvent {

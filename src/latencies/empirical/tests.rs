@@ -73,10 +73,8 @@ fn the_description_names_the_source() {
     let ping = "a: bytes=32 time=12ms\na: bytes=32 time<1ms\n";
     for (text, keys, line) in [
         (ping, "format = \"ping\"", "half of 2 round trips from log"),
-        (ping, "format = \"ping\"\nhalve = false", "2 round trips from log"),
         ("GC(0) Pause Full 3ms", "format = \"jvm-gc\"", "1 pause from log"),
         ("1ms\n2ms\n", "", "2 delays from log"),
-        ("1\n2\n", "format = \"lines\"\nunit = \"ms\"\nhalve = true", "half of 2 round trips from log"),
         ("a,b\n1ms,x\n", "format = \"csv\"\ncolumn = \"a\"", "1 delay from column a of log"),
         ("1ms\tx\n", "format = \"tsv\"\ncolumn = 1", "1 delay from column 1 of log"),
     ] {
@@ -98,8 +96,6 @@ fn keys_without_meaning_in_a_format_are_refused() {
         ("format = \"ping\"\ncolumn = 2", "format \"ping\" has no columns", "leave it out"),
         ("format = \"ping\"\nunit = \"ms\"", "format \"ping\" contains units", "leave unit out"),
         ("format = \"jvm-gc\"\nunit = \"ms\"", "format \"jvm-gc\" contains units", "leave unit out"),
-        ("format = \"jvm-gc\"\nhalve = false", "a pause is not a round trip", "leave halve out"),
-        ("format = \"ping\"\nhalve = \"yes\"", "expected true or false", "halve = true or halve = false"),
         ("format = \"csv\"\ncolumn = 0", "expected the name or number of a column, found 0", "column = 3"),
         ("format = \"csv\"\ncolumn = \" \"", "expected the name or number of a column", "column = 3"),
         ("format = \"csv\"\ncolumn = 1.5", "expected the name or number of a column", "column = 3"),

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use super::rows::differences_table;
 use super::*;
 use crate::config::Document;
 use crate::engine::digest::Digest;

@@ -1,6 +1,7 @@
 //! The main figures of a scenario: how fast, how often wrong, at what cost.
 
 use super::RunReport;
+use crate::engine::outcome::FLAP_WITHIN;
 use crate::output::charts::{format_estimate, upper_bound, with_margin};
 use crate::output::setup::conditions_text;
 use crate::theory::{PredictedValue, Prediction};
@@ -156,8 +157,7 @@ impl RunReport<'_> {
 
     /// The flaps, if they are due to crashes. Otherwise they only repeat the false positives.
     fn flaps_fact(&self) -> Option<String> {
-        let (flaps, within) =
-            (self.value("flaps"), short_duration(self.scenario.verdict.flap_within.seconds()));
+        let (flaps, within) = (self.value("flaps"), short_duration(FLAP_WITHIN.seconds()));
         (flaps > self.value("wrong_opinions") && self.value("elections") == 0.0).then(|| {
             format!(
                 "{} per run: an observer marks a node down again within {within}",

@@ -2,7 +2,6 @@
 
 use std::io;
 
-use super::pairs::{PAIR_COLUMNS, pair_cells};
 use crate::engine::outcome::run_outcome::{CrashOutcome, CrashRecord, WrongOpinion};
 use crate::files::{ResultFile, ResultsFolder};
 use crate::metrics::{DetectedBy, RunRecord};
@@ -16,13 +15,10 @@ pub struct RunFiles<'a> {
     scenario: &'a Scenario,
     detections: CsvTable,
     wrong_opinions: CsvTable,
-    pairs: CsvTable,
     messages: CsvTable,
     traffic: Option<CsvTable>,
     /// The number of wrong opinions that are counted but not listed.
     pub wrong_opinions_left_out: u64,
-    /// The number of wrong opinions and crashes that are counted but not listed by pair.
-    pub pairs_left_out: u64,
 }
 
 type CsvTable = csv::Writer<ResultFile>;
@@ -75,17 +71,15 @@ impl<'a> RunFiles<'a> {
             scenario,
             detections: table(folder, "detections.csv", &detections)?,
             wrong_opinions: table(folder, "wrong_opinions.csv", &wrong_opinions)?,
-            pairs: table(folder, "pairs.csv", &PAIR_COLUMNS)?,
             messages: table(folder, "messages.csv", &messages)?,
             traffic: with_traffic.then(|| table(folder, "traffic.csv", &traffic)).transpose()?,
             wrong_opinions_left_out: 0,
-            pairs_left_out: 0,
         })
     }
 
     /// Writes buffered rows.
     pub fn finish(self) -> io::Result<()> {
-        let tables = [self.detections, self.wrong_opinions, self.pairs, self.messages];
+        let tables = [self.detections, self.wrong_opinions, self.messages];
         tables.into_iter().chain(self.traffic).try_for_each(|mut table| table.flush())
     }
 }
@@ -103,10 +97,6 @@ impl RunSink for RunFiles<'_> {
         }
         self.wrong_opinions_left_out +=
             record.outcome.wrong_opinions_total() - record.outcome.wrong_opinions.len() as u64;
-        for pair in &record.outcome.pairs {
-            self.pairs.write_record(pair_cells(scenario, &replication, pair))?;
-        }
-        self.pairs_left_out += record.outcome.pairs_omitted;
         for kind in 0..record.traffic.kinds.len() {
             self.messages.write_record(message_cells(record, kind))?;
         }

@@ -5,7 +5,6 @@ use super::{MessageCopies, QUEUE_SLACK, expected_fault_changes};
 use crate::detectors::SilenceStart;
 use crate::engine::monitoring::{BYTES_PER_DECLARATION_QUEUE, BYTES_PER_QUEUED_DECLARATION, CheckSchedule};
 use crate::engine::outcome::Scorer;
-use crate::engine::outcome::run_outcome::{MAX_PAIRS, PairStats};
 use crate::runner::ScenarioRunner;
 use crate::scenario::Scenario;
 use crate::units::time::Time;
@@ -72,7 +71,6 @@ impl DetectorCost {
             + optional_state_bytes(scenario, pair_slots, nodes)
             + rate_limit_bytes(scenario, nodes, opinions)
             + opinions * (footprint.opinion as f64 + protocol_opinion_bytes)
-            + opinions.min(MAX_PAIRS as f64) * BYTES_PER_PAIR_RECORD
             + opinions.min(fault_changes * cost.table_entries) * footprint.suspected_entry as f64;
         let entry = if cost.table_entries > 0.0 { footprint.table_entry } else { footprint.pair };
         let (pairs, pair_bytes) = (pairs + members * cost.table_entries, history + entry as f64);
@@ -127,7 +125,5 @@ fn can_miss_messages(scenario: &Scenario) -> bool {
     scenario.network.can_lose_messages() || !scenario.faults.iter().all(|fault| fault.kind() == "crash")
 }
 
-/// The statistics of a pair with a wrong opinion or a crash to detect: once in a tree, once in a list.
-const BYTES_PER_PAIR_RECORD: f64 = 2.5 * size_of::<PairStats>() as f64;
 /// What a protocol with its own failure detection remembers and reports of each node that it considers dead.
 const BYTES_PER_PROTOCOL_OPINION: f64 = 160.0;

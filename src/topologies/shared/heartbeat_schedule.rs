@@ -24,8 +24,6 @@ crate::table! {
             => jitter.filter(|bounds| *bounds != [0.0, 0.0]),
         /// How many missed heartbeats a node sends after a pause.
         pub catch_up: MissedTimers = default(MissedTimers::One),
-        /// The size of a message in bytes. Only affects `bytes_per_s`.
-        pub message_bytes: u64 = default(64).at_most(MAX_MESSAGE_BYTES),
     }
     check HeartbeatSchedule::check;
 }
@@ -57,9 +55,6 @@ impl Keyword for MissedTimers {}
 /// When a periodic timer was due according to the schedule, without jitter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DueTime(pub Time);
-
-/// The maximum size of a message.
-const MAX_MESSAGE_BYTES: u32 = 1 << 30;
 
 impl HeartbeatSchedule {
     fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
@@ -264,7 +259,6 @@ impl HeartbeatSchedule {
     /// The properties of a topology in which each member sends heartbeats by this schedule.
     pub fn properties(&self) -> Properties {
         Properties {
-            message_bytes: self.message_bytes,
             phase_interval: (self.phase == Phase::Random).then_some(self.interval),
             ..Properties::default()
         }

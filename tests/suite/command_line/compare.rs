@@ -75,7 +75,6 @@ fn invalid_arguments_are_rejected_before_anything_runs() {
         (&["compare", "first", "fist"], "did you mean first?"),
         (&["compare", "-", "-"], "standard input can be used only once"),
         (&["compare", "first", "--format", "html"], "invalid value"),
-        (&["compare", "first", "pull", "--differences"], "--differences needs --format csv or json"),
         (&["compare", "first", "pull", "--set", "topology.probe_timeout=2s"], "probe_timeout"),
         (&["compare", "first", "--set", "cluster.nodes=100000000", "--memory", "1GB"], "first: "),
     ] {
@@ -113,7 +112,6 @@ fn the_output_folder_contains_all_measures_and_their_differences() {
     let summary = hbsim_ok(&[&compare[..], &["csv", "--out", utf8(&out)]].concat()).stdout;
     let read = |file: &str| fs::read_to_string(out.join(file)).expect("the file was written");
     assert_eq!(read("summary.csv"), summary);
-    assert_eq!(read("differences.csv"), hbsim_ok(&[&compare[..], &["csv", "--differences"]].concat()).stdout);
     let differences = CsvTable::read(&out, "differences.csv");
     let row = |scenario: &str, measure: &str| {
         let mut rows = differences.rows();
@@ -134,8 +132,6 @@ fn the_output_folder_contains_all_measures_and_their_differences() {
     for line in ["command = \"hbsim compare ", "engine_revision = ", "digests = ["] {
         assert!(manifest.lines().any(|found| found.starts_with(line)), "{line}\n{manifest}");
     }
-    let json = hbsim_ok(&[&compare[..], &["json", "--differences"]].concat()).stdout;
-    assert_eq!(json.matches("\"variance_ratio\"").count(), differences.rows().len());
     hbsim_ok(&["compare", "tests/data/compare/lonely.toml", "--out", utf8(&out), "--replace"]);
     assert_eq!(CsvTable::read(&out, "summary.csv").rows().len(), 1);
 }

@@ -39,10 +39,7 @@ fn check_estimates_the_cost_and_writes_no_files() {
 
 #[test]
 fn check_names_the_source_of_measured_latencies() {
-    for (set, words) in [
-        ("seed=1", "empirical, half of 177 round trips from measured/ping.log"),
-        ("network.latency.halve=false", "empirical, 177 round trips from measured/ping.log"),
-    ] {
+    for (set, words) in [("seed=1", "empirical, half of 177 round trips from measured/ping.log")] {
         let report = hbsim_ok(&["check", "measured-network", "--set", set]).stdout;
         assert!(report.contains(words), "{report}");
     }

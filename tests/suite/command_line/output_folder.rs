@@ -29,7 +29,6 @@ const FILES: [&str; 9] = [
     "detections.csv",
     "manifest.toml",
     "messages.csv",
-    "pairs.csv",
     "records.part",
     "runs.csv",
     "scenario.toml",
@@ -96,7 +95,7 @@ fn files_that_the_scenario_names_are_copied_into_the_folder() {
             network.latency = { kind = 'mixture', parts = [
                 { weight = 1, kind = 'empirical', file = 'ping.log', format = 'ping' },
                 { weight = 1, kind = 'empirical', file = 'other/PING.log' },
-                { weight = 1, kind = 'empirical', file = 'ping.log', format = 'ping', halve = false } ] }\n",
+                { weight = 1, kind = 'empirical', file = 'ping.log', format = 'ping' } ] }\n",
         ),
     ] {
         fs::write(folder.join(file), text).expect("the file can be written");

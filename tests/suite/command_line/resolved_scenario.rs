@@ -50,7 +50,7 @@ fn the_rich_scenarios_use_all_kinds_and_most_keys() {
     }
     for words in [
         "mtbf", "regions", "every", "bucket", "between", "region:", "random:", "each", "monitors", "unit",
-        "lines", "csv", "tsv", "ping", "jvm-gc", "column", "halve",
+        "lines", "csv", "tsv", "ping", "jvm-gc", "column",
     ] {
         assert!(text.contains(words), "no scenario has {words}");
     }
@@ -60,7 +60,7 @@ fn the_rich_scenarios_use_all_kinds_and_most_keys() {
 fn the_resolved_scenario_contains_the_changes_of_the_arguments() {
     let arguments = ["--set", "detector.misses=4", "--seed", "9", "--replications", "3"];
     let resolved = hbsim_ok(&[&["show", "--resolved", "first"], &arguments[..]].concat()).stdout;
-    for line in ["misses = 4", "seed = 9", "replications = 3", "flap_within = \"1m\"", "check = \"timer\""] {
+    for line in ["misses = 4", "seed = 9", "replications = 3", "successes = 1", "check = \"timer\""] {
         assert!(resolved.lines().any(|found| found == line), "{line}\n{resolved}");
     }
 }

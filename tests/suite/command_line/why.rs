@@ -82,7 +82,7 @@ fn each_suggested_setting_prevents_the_wrong_opinion() {
         (
             "percentile",
             "lossy-network",
-            "detector={kind=\"percentile\",timeout=\"4s\",min=\"2s\",hold=\"30s\",lower_below=2,raise_above=3}",
+            "detector={kind=\"percentile\",timeout=\"4s\",min=\"2s\",hold=\"30s\"}",
         ),
         ("phi", "tests/data/why/phi.toml", "seed=1"),
         ("phi-skip", "tests/data/why/phi.toml", "detector.outages=\"skip\""),

@@ -44,7 +44,7 @@ fn failure_detector(
     channels: (u8, u32),
 ) -> FailureDetector<TenSeconds> {
     let cluster = Cluster::of_peers(3);
-    let scorer = Scorer::new(cluster, properties, Span::from_secs(60), Time::ZERO);
+    let scorer = Scorer::new(cluster, properties, Time::ZERO);
     FailureDetector::new(policy, cluster, properties, channels, RandomStreams::new(1, 0), scorer)
 }
 

@@ -51,7 +51,7 @@ impl RateLimitTest {
         };
         let watches = Watches::group(5..6, 0..5);
         let properties = Properties { watches, reacts_to_verdicts: true, ..Properties::default() };
-        let scorer = Scorer::new(CLUSTER, &properties, Span::ZERO, Time::ZERO);
+        let scorer = Scorer::new(CLUSTER, &properties, Time::ZERO);
         let random_streams = RandomStreams::new(1, 0);
         let detector = FailureDetector::new(&policy, CLUSTER, &properties, (1, 1), random_streams, scorer);
         let node_order = NodeOrder::new(CLUSTER, |_| 0);

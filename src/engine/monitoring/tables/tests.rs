@@ -59,7 +59,7 @@ struct TableTest {
 impl TableTest {
     fn new(policy: &MonitoringPolicy<VariableTimeout>, watches: Watches) -> TableTest {
         let properties = Properties { watches, relays_heartbeats: true, ..Properties::default() };
-        let scorer = Scorer::new(CLUSTER, &properties, Span::from_secs(60), Time::ZERO);
+        let scorer = Scorer::new(CLUSTER, &properties, Time::ZERO);
         let random_streams = RandomStreams::new(1, 0);
         let detector = FailureDetector::new(policy, CLUSTER, &properties, (1, 1), random_streams, scorer);
         let node_order = NodeOrder::new(CLUSTER, |_| 0);

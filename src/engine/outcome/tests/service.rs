@@ -98,8 +98,7 @@ fn a_split_brain_lasts_while_two_nodes_mark_each_other_down() {
 fn opinions_without_authority_cause_no_split_brain() {
     let authority = Authority::Protocol;
     let properties = Properties { authority, relays_opinions: true, ..Properties::default() };
-    let scorer_from =
-        |count_from| Scorer::new(Cluster::of_peers(3), &properties, Span::SECOND, at(count_from));
+    let scorer_from = |count_from| Scorer::new(Cluster::of_peers(3), &properties, at(count_from));
     let mut scorer = scorer_from(0);
     scorer.declare(peers(0, 1), at(10), evidence(Some(1)));
     scorer.declare(peers(1, 0), at(10), evidence(Some(1)));
