@@ -64,7 +64,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         ("fixed timeout", Simulation::new(&scenario).run()),
         ("own detector", Simulation::new(&scenario).with_detector(&detector).run()),
     ] {
-        let value = |measure| summary.estimate(measure).map_or(0.0, |estimate| estimate.value);
+        let value = |metric| summary.estimate(metric).map_or(0.0, |estimate| estimate.value);
         println!(
             "{name}: crashes are detected after {:.2} s, {:.1} wrong opinions per pair and day",
             value("detection_s_mean"),

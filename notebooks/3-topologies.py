@@ -23,7 +23,7 @@ my_guess = None  # messages per second
 
 # %%
 claims = hbsim.explain("peers", {"cluster.nodes": 500, "topology.observers": "all", "topology.interval": "2s"})
-all_to_all = claims[claims.measure == "messages_per_s"].value.iloc[0]
+all_to_all = claims[claims.metric == "messages_per_s"].value.iloc[0]
 reveal(my_guess, all_to_all, "messages per second")
 expect(all_to_all, about=500 * 499 / 2, within=0)
 expect(all_to_all, about=124_750, within=0)
@@ -92,7 +92,7 @@ expect(by.messages_per_s["hierarchical"] / by.messages_per_s["centralized"], abo
 # Do the mean detection times really differ? All topologies had the same crashes, so we can compare them in pairs:
 
 # %%
-differences = comparison.differences.query("measure == 'detection_s_mean'").copy()
+differences = comparison.differences.query("metric == 'detection_s_mean'").copy()
 for column in ("difference", "difference_low", "difference_high"):
     differences[column] *= 1000
 close = differences[differences.scenario.isin(["pull", "peers", "gossip", "hierarchical"])]

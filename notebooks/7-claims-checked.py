@@ -93,7 +93,7 @@ expect(by["Cassandra, phi = 10 after 3 s"], about=23, within=0.3)
 # %%
 def messages(scenario, changes):
     claims = hbsim.explain(scenario, changes)
-    return claims[claims.measure == "messages_per_s"].value.iloc[0]
+    return claims[claims.metric == "messages_per_s"].value.iloc[0]
 
 traffic = pd.DataFrame([
     ("1000 nodes, every 0.5 s, one monitor, \"in and out\"", 2000, messages("pull", {"cluster.nodes": 1000, "topology.interval": "500ms", "topology.probe_timeout": "400ms"})),

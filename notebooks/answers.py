@@ -55,7 +55,7 @@ expect(pareto / log_normal, about=22, within=8)
 # %%
 regions = {f"r{number}": 50 for number in range(10)}
 hierarchy = hbsim.explain("three-regions", {"cluster": {"regions": regions}})
-expect(hierarchy[hierarchy.measure == "messages_per_s"].value.iloc[0], about=252, within=2)
+expect(hierarchy[hierarchy.metric == "messages_per_s"].value.iloc[0], about=252, within=2)
 low_loss = hbsim.compare("same-crashes", nodes=200).summary.set_index("scenario").messages_per_s
 high_loss = hbsim.compare("same-crashes", nodes=200, changes={"network.loss": 0.05}).summary.set_index("scenario").messages_per_s
 expect(low_loss["pull"] / low_loss["centralized"], about=2.014, within=0.003)

@@ -39,7 +39,7 @@ crate::family! {
 pub struct HeartbeatTiming {
     /// The time between two heartbeats.
     pub interval: Span,
-    /// How long a response may take, where nodes are probed.
+    /// How long a reply may take, where nodes are probed.
     pub probe_timeout: Option<Span>,
     /// The shortest and longest time to the next heartbeat, where heartbeats announce it.
     pub announced: Option<(Span, Span)>,

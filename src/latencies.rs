@@ -2,7 +2,7 @@
 //!
 //! To add a distribution:
 //!
-//! 1. Create a file beside this one that implements `DelayDistribution`. [`constant`] is the shortest
+//! 1. Create a file beside this one that implements `DurationDistribution`. [`constant`] is the shortest
 //!    example.
 //! 2. Add a line to the list `distributions! { … }` below.
 //!
@@ -24,7 +24,7 @@ mod tests;
 pub use distribution::LatencyDistribution;
 
 /// A latency distribution. [`LatencyDistribution`] adds the keys `floor` and `cap` to it.
-pub(crate) trait DelayDistribution: Display {
+pub(crate) trait DurationDistribution: Display {
     /// Draws a latency.
     fn draw(&self, stream: &mut Random) -> Span;
     /// The probability that a latency is at most `seconds`, which is not negative and may be infinite.
@@ -42,7 +42,7 @@ pub(crate) trait DelayDistribution: Display {
     fn capped_mean(&self, limit: f64) -> f64;
 }
 
-/// Declares [`DistributionKind`] with one variant per distribution, and implements [`DelayDistribution`] for
+/// Declares [`DistributionKind`] with one variant per distribution, and implements [`DurationDistribution`] for
 /// it by forwarding each call to the variant.
 macro_rules! distributions {
     ($($kind:literal => $module:ident::$member:ident,)+) => {
@@ -53,7 +53,7 @@ macro_rules! distributions {
         }
 
         #[deny(clippy::missing_trait_methods)] // A method that is not forwarded would be ignored.
-        impl DelayDistribution for DistributionKind {
+        impl DurationDistribution for DistributionKind {
             #[inline]
             fn draw(&self, stream: &mut Random) -> Span {
                 match self { $(Self::$member(distribution) => distribution.draw(stream),)+ }

@@ -60,7 +60,7 @@ pub struct LogEvent {
     /// How long it lasted.
     pub length: f64,
     /// How much longer than usual a slow reply took.
-    pub delay: Option<f64>,
+    pub latency: Option<f64>,
     /// The packet loss in each direction during a lossy period.
     pub loss: Option<f64>,
     /// Where to find it: `at 11:28:05 UTC (ThreadDump, gc.log line 7376)`.
@@ -76,7 +76,7 @@ pub enum ReplayKind {
     /// Its process is paused.
     Pause,
     /// The messages that it sends are late.
-    Delay,
+    Latency,
     /// Its links lose more messages.
     Loss,
 }
@@ -89,7 +89,7 @@ impl ReplayKind {
         match self {
             ReplayKind::Outage => "outage",
             ReplayKind::Pause => "pause",
-            ReplayKind::Delay => "delay",
+            ReplayKind::Latency => "latency",
             ReplayKind::Loss => "loss",
         }
     }
@@ -98,12 +98,12 @@ impl ReplayKind {
 impl LogEvent {
     /// When it no longer holds up any heartbeat.
     pub fn end(&self) -> f64 {
-        self.start.at + self.length + self.delay.unwrap_or_default()
+        self.start.at + self.length + self.latency.unwrap_or_default()
     }
 
     /// For how long it can hold up a heartbeat.
     pub fn severity(&self) -> f64 {
-        self.delay.unwrap_or(self.length)
+        self.latency.unwrap_or(self.length)
     }
 }
 
@@ -140,7 +140,7 @@ impl<T> Log<T> {
             kind,
             start,
             length,
-            delay: None,
+            latency: None,
             loss: None,
             source: format!("{when} ({cause}, {}{line})", self.file),
         }

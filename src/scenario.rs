@@ -27,7 +27,7 @@ use crate::config::{
 };
 use crate::detectors::{DetectorConfig, HeartbeatTiming};
 use crate::engine::cluster::{Cluster, NodeId, NodeRole};
-use crate::engine::monitoring::DeclarationPolicy;
+use crate::engine::monitoring::VerdictPolicy;
 use crate::engine::traits::Properties;
 use crate::faults::{FaultConfig, FaultReadContext};
 use crate::topologies::{TopologyConfig, TopologyModel};
@@ -112,7 +112,7 @@ crate::table! {
     pub struct VerdictConfig(has_detector: bool) {
         /// `None` if the topology detects failures itself.
         #[serde(flatten)]
-        pub policy: Option<DeclarationPolicy> = keys_of::<DeclarationPolicy>() => has_detector.then_some(policy),
+        pub policy: Option<VerdictPolicy> = keys_of::<VerdictPolicy>() => has_detector.then_some(policy),
     }
     check VerdictConfig::check;
 }
@@ -442,7 +442,7 @@ impl ClusterConfig {
 
 impl VerdictConfig {
     fn check(&mut self, table: &TableReader<'_>, has_detector: &bool) {
-        let keys = <DeclarationPolicy as Table>::declaration().keys;
+        let keys = <VerdictPolicy as Table>::declaration().keys;
         for key in keys.into_iter().map(|key| key.name).filter(|key| !has_detector && table.has(key)) {
             let reason = format!("`{key}` has no effect: the topology has its own failure detector");
             table.report(key, reason, "delete it");

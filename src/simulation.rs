@@ -36,16 +36,16 @@ impl<'a> Simulation<'a> {
         let (next, records) = (AtomicU32::new(0), Mutex::new(Vec::new()));
         on_threads(std::thread::available_parallelism().map_or(1, usize::from), || {
             loop {
-                let replication = next.fetch_add(1, Ordering::Relaxed);
-                if replication >= self.scenario.replications {
+                let run = next.fetch_add(1, Ordering::Relaxed);
+                if run >= self.scenario.replications {
                     return;
                 }
-                let record = runner.run_with_detector(self.detector, replication, &RunControl::default());
+                let record = runner.run_with_detector(self.detector, run, &RunControl::default());
                 records.lock().expect("no thread has failed").push(record.expect("nothing stops the run"));
             }
         });
         let mut records: Vec<RunRecord> = records.into_inner().expect("no thread has failed");
-        records.sort_by_cached_key(|record| record.replication);
+        records.sort_by_cached_key(|record| record.number);
         Summary::of(self.scenario, &records)
     }
 }

@@ -1,7 +1,7 @@
-//! Estimates and confidence intervals from independent replications.
+//! Estimates and confidence intervals from independent runs.
 //!
 //! Every number that the simulator reports is an [`Estimate`]: a value with its 95 % interval. The interval
-//! is missing if the replications do not support one.
+//! is missing if the runs do not support one.
 //!
 //! | question                                   | answer                       |
 //! |--------------------------------------------|------------------------------|
@@ -12,8 +12,8 @@
 //! | How much do two scenarios differ?          | [`compare_paired`], [`compare_unpaired`], [`compare_rates`] |
 //! | … if only their intervals are known?       | [`interval_difference`], [`interval_ratio`] |
 //!
-//! Only replications are independent: events within one run are correlated, so a thousand events of one run
-//! count for less than a thousand events of a thousand runs. [`ratio`] therefore compares replications.
+//! Only runs are independent: events within one run are correlated, so a thousand events of one run
+//! count for less than a thousand events of a thousand runs. [`ratio`] therefore compares runs.
 //! [`rate()`] and [`PooledSamples`] estimate the correlation, and widen their exact intervals accordingly.
 //!
 //! Results are identical on every platform: functions such as `exp` come from `libm`, and sums are computed
@@ -27,26 +27,26 @@
 #![cfg_attr(test, allow(clippy::float_cmp, clippy::excessive_precision))]
 
 mod difference;
+mod means;
 mod paired_difference;
 mod poisson;
 mod quantiles;
-mod replications;
 pub mod special;
 
 pub use difference::{interval_difference, interval_ratio, rare_event_comparison};
+pub use means::{mean, ratio};
 pub use paired_difference::{
     ComparisonEstimate, IntervalSource, SampleComparison, compare_paired, compare_rates, compare_unpaired,
 };
 pub use poisson::{RateEstimate, count, expected_total_interval, rate};
 pub use quantiles::{PooledSamples, observations_to_bound, quantile};
-pub use replications::{mean, ratio};
 
 /// A value with its 95 % interval.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Estimate {
     /// The point estimate.
     pub value: f64,
-    /// The 95 % interval. `None` if it is unknown, for example after a single replication. That is different
+    /// The 95 % interval. `None` if it is unknown, for example after a single run. That is different
     /// from an interval of zero width, which means certainty.
     pub interval: Option<Interval>,
 }
@@ -63,8 +63,8 @@ pub struct Interval {
 /// The probability that a two-sided 95 % interval leaves out on each side.
 const TAIL: f64 = 0.025;
 
-/// With fewer replications, the variance between them is too uncertain to correct an exact interval.
-const ENOUGH_REPLICATIONS: usize = 10;
+/// With fewer runs, the variance between them is too uncertain to correct an exact interval.
+const ENOUGH_RUNS: usize = 10;
 
-/// With fewer events, the variance between replications is too uncertain to be used at all.
+/// With fewer events, the variance between runs is too uncertain to be used at all.
 const ENOUGH_EVENTS: u64 = 10;

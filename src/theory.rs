@@ -16,7 +16,7 @@ mod tests;
 mod timeout;
 mod wrong_opinions;
 
-pub use claim::{ClaimTopic, Measure, PredictedValue, TheoryClaim, ValueUnit};
+pub use claim::{ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit};
 pub use prediction::{Prediction, timeout_range};
 pub use wrong_opinions::wrong_opinions_per_pair_day;
 

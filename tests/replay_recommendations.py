@@ -23,7 +23,7 @@ PHASES = 100
 
 @dataclass
 class Case:
-    """Events are (kind, start, length, size). The size is a probability for `loss`, and seconds for `delay`."""
+    """Events are (kind, start, length, size). The size is a probability for `loss`, and seconds for `latency`."""
 
     name: str
     detect: float
@@ -34,12 +34,12 @@ class Case:
 
     def arrival(self, sent):
         """When a message arrives, and with which probability."""
-        delay, arrives = LATENCY, 1 - self.loss
+        latency, arrives = LATENCY, 1 - self.loss
         for kind, start, length, size in self.events:
             if start <= sent < start + length:
-                delay += size if kind == "delay" else 0
+                latency += size if kind == "latency" else 0
                 arrives *= {"outage": 0, "loss": 1 - size}.get(kind, 1)
-        return sent + delay, arrives
+        return sent + latency, arrives
 
     def heartbeat(self, due, interval):
         """After a pause, the process sends one of the heartbeats that it missed."""
@@ -61,7 +61,7 @@ CASES = [
     Case("a flapping link", 20, events=[("outage", 9000 + 5 * number, 4, 0) for number in range(3)]),
     # Pings that are lost in a row by chance look like outages, and a log does not show their direction.
     Case("five lossy minutes", 15, events=[("loss", 9000, 300, 0.1)], max_cost=2),
-    Case("slow replies", 8, events=[("delay", 9000, 20, 2.85)]),
+    Case("slow replies", 8, events=[("latency", 9000, 20, 2.85)]),
     Case("hourly pauses", 10, events=[("pause", 1000 + 3600 * hour, 2 + hour / 6, 0) for hour in range(12)]),
     Case("one long pause", 20, events=[("pause", 30000, 12, 0)]),
     Case("a pause that is too long", 10, events=[("pause", 30000, 12, 0)]),

@@ -17,7 +17,7 @@ use crate::measure;
 pub use table::compare;
 
 /// The mean time until an event is due, in nanoseconds.
-const MEAN_DELAY: f64 = 1e9;
+const MEAN_LATENCY: f64 = 1e9;
 
 /// Performs `holds` operations on a queue with `pending` events and returns the nanoseconds per operation.
 type Hold = fn(pending: u32, holds: u64) -> f64;
@@ -32,7 +32,7 @@ pub fn run_queue(name: &str, hold: Hold, pending: u32, holds: u64) {
 
 /// The heap of the standard library with entries of 16 bytes: time and number.
 fn on_heap(pending: u32, holds: u64) -> f64 {
-    let mut ahead = DelaySampler::new();
+    let mut ahead = DurationSampler::new();
     let mut queue: BinaryHeap<Reverse<(u64, u32)>> =
         (0..pending).map(|event| Reverse((ahead.draw(), event))).collect();
     time_holds(pending, holds, || {
@@ -43,7 +43,7 @@ fn on_heap(pending: u32, holds: u64) -> f64 {
 }
 
 fn on_hbsim(pending: u32, holds: u64) -> f64 {
-    let mut ahead = DelaySampler::new();
+    let mut ahead = DurationSampler::new();
     let mut queue = Queue::new();
     for event in 0..pending {
         queue.push(Time::from_nanos(ahead.draw()), event);
@@ -68,17 +68,17 @@ fn time_holds(pending: u32, holds: u64, mut hold: impl FnMut()) -> f64 {
 }
 
 /// Draws the times until events are due.
-struct DelaySampler {
+struct DurationSampler {
     rng: SmallRng,
 }
 
-impl DelaySampler {
+impl DurationSampler {
     fn new() -> Self {
         Self { rng: SmallRng::seed_from_u64(1) }
     }
 
     fn draw(&mut self) -> u64 {
         let unit: f64 = Exp1.sample(&mut self.rng);
-        (unit * MEAN_DELAY) as u64
+        (unit * MEAN_LATENCY) as u64
     }
 }

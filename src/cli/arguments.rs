@@ -154,7 +154,7 @@ pub(super) struct OutputOptions {
     /// Print all details, not only the answer and the main figures
     #[arg(long)]
     pub(super) all: bool,
-    /// Write all measures and their 95 % intervals to CSV tables, not only the main ones
+    /// Write all metrics and their 95 % intervals to CSV tables, not only the main ones
     #[arg(long)]
     pub(super) all_columns: bool,
     /// Write the result tables to this folder
@@ -192,9 +192,9 @@ impl OutputOptions {
 pub(super) struct WhyArguments {
     #[command(flatten)]
     pub(super) source: ScenarioSource,
-    /// The run: its number in the column `replication` of the tables
+    /// The run: its number in the column `run` of the tables
     #[arg(long, value_name = "R", default_value_t = 0)]
-    pub(super) replication: u32,
+    pub(super) run: u32,
     /// The wrong opinion: the number of its row for that run in wrong_opinions.csv, from 1 [default: the first]
     #[arg(long, value_name = "K", value_parser = clap::value_parser!(u32).range(1..), conflicts_with = "crash")]
     pub(super) wrong_opinion: Option<u32>,

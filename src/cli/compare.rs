@@ -65,7 +65,7 @@ impl ComparisonInputs {
         let plan = Plan::of_scenarios(self.scenarios, false);
         for (cell, records) in self.finished {
             for record in records {
-                execution.journal().add(plan.run_id(cell, record.replication), &record)?;
+                execution.journal().add(plan.run_id(cell, record.number), &record)?;
             }
         }
         execution.simulate(&plan, &mut [])?;
@@ -150,6 +150,6 @@ fn print_notes(arguments: &CompareArguments, compared: &[ComparedScenario]) {
     }
     let too_few = compared.iter().any(|one| one.summary.replications < 10);
     if too_few && !output.quiet {
-        print_to_stderr("warning: 95 % intervals are unreliable with fewer than 10 replications");
+        print_to_stderr("warning: 95 % intervals are unreliable with fewer than 10 runs");
     }
 }

@@ -195,12 +195,12 @@ impl<'a> Execution<'a> {
     /// Simulates all runs that are not finished yet. If the budget ends before, the finished runs are the result.
     pub(super) fn simulate(&mut self, plan: &Plan, sinks: &mut [&mut dyn RunSink]) -> Result<(), CliError> {
         let precision = self.precision()?;
-        let mut runner = Runner { plan, shard: self.shard, precision, threads: 1, by_replication: false };
+        let mut runner = Runner { plan, shard: self.shard, precision, threads: 1, by_run: false };
         let Some(options) = self.options else {
             return Ok(runner.deliver_finished(&mut self.journal, sinks)?);
         };
         runner.threads = options.resources.threads(plan, !self.journal.is_on_disk())?;
-        runner.by_replication = options.budget.is_some();
+        runner.by_run = options.budget.is_some();
         self.threads = self.threads.max(runner.threads);
         let deadline = options.budget.map(|budget| self.started + Duration::from_nanos(budget.nanos()));
         let progress = Progress::start(&self.control, !options.output.quiet, deadline)?;

@@ -40,7 +40,7 @@ fn simulate(arguments: &ExplainArguments, scenario: &Scenario) -> Result<Vec<Run
     stop_on_interrupt(&control);
     let _progress = Progress::show(&control, !arguments.quiet);
     let mut runs = RunsWithPairs(Vec::new());
-    let runner = Runner { plan: &plan, shard: Shard::ALL, precision: None, threads, by_replication: false };
+    let runner = Runner { plan: &plan, shard: Shard::ALL, precision: None, threads, by_run: false };
     runner.run(&mut Journal::in_memory(), &control, &mut [&mut runs])?;
     Ok(runs.0)
 }

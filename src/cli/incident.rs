@@ -69,13 +69,12 @@ fn explain(
     found: &Reproduction,
     control: &RunControl,
 ) -> Result<IncidentReport, RunnerError> {
-    let (scenario, replication) = (reconstruction.scenario(), found.replication);
+    let (scenario, run) = (reconstruction.scenario(), found.run);
     let (kind, clock) =
         (IncidentKind::WrongOpinion(&found.wrong_opinion), Clock(Some(reconstruction.excerpt.start)));
-    let incident = Incident { scenario, replication, number: 1, kind, outcome: &found.outcome, clock };
+    let incident = Incident { scenario, run, number: 1, kind, outcome: &found.outcome, clock };
     let runner = ScenarioRunner { scenario, by_second: false };
-    let recorded = runner
-        .simulate(replication, Some(incident.event_filter()), control)
-        .ok_or(RunnerError::Interrupted)?;
+    let recorded =
+        runner.simulate(run, Some(incident.event_filter()), control).ok_or(RunnerError::Interrupted)?;
     Ok(incident.explain(&recorded.event_log, &|_, _| false))
 }

@@ -105,7 +105,7 @@ fn unfinished_shards(
     count: u32,
 ) -> Result<BTreeSet<Shard>, CliError> {
     let precision = execution.precision()?;
-    let runner = Runner { plan, shard: Shard::ALL, precision, threads: 1, by_replication: false };
+    let runner = Runner { plan, shard: Shard::ALL, precision, threads: 1, by_run: false };
     let mut missing = BTreeSet::new();
     for group in 0..plan.groups() {
         let units = runner.missing_units(group, execution.journal())?.into_iter();

@@ -46,7 +46,7 @@ fn print_notes(scenario: &Scenario, quiet: bool, format: OutputFormat) {
     }
     scenario.warnings().iter().for_each(|warning| print_to_stderr(format_args!("warning: {warning}")));
     if scenario.replications < 10 && format != OutputFormat::Table {
-        print_to_stderr("warning: 95 % intervals are unreliable with fewer than 10 replications");
+        print_to_stderr("warning: 95 % intervals are unreliable with fewer than 10 runs");
     }
 }
 

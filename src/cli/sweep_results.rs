@@ -51,7 +51,7 @@ impl SweepResults<'_> {
         if self.output.format != OutputFormat::Table && !self.output.quiet {
             print_to_stderr(report.footer.join("\n"));
             if totals.few_runs {
-                print_to_stderr("warning: 95 % intervals are unreliable with fewer than 10 replications");
+                print_to_stderr("warning: 95 % intervals are unreliable with fewer than 10 runs");
             }
         }
         reported.and(printed)

@@ -12,7 +12,7 @@ use super::error::{CliError, print_to_stderr};
 use super::progress::Progress;
 use super::report::output_target;
 use super::signals::stop_on_interrupt;
-use super::why::{check_replication, check_run_fits};
+use super::why::{check_run, check_run_fits};
 use crate::engine::cluster::NodeId;
 use crate::engine::event_log::{EventFilter, EventSelector, RecordedEvents};
 use crate::engine::simulation::RunControl;
@@ -26,9 +26,9 @@ use crate::units::time::{Span, Time};
 pub(super) struct TraceArguments {
     #[command(flatten)]
     source: ScenarioSource,
-    /// The run: its number in the column `replication` of the tables
+    /// The run: its number in the column `run` of the tables
     #[arg(long, value_name = "R", default_value_t = 0)]
-    replication: u32,
+    run: u32,
     /// The start of the trace, such as 90s [default: the start of the run]
     #[arg(long, value_name = "T", value_parser = parse_time)]
     from: Option<Span>,
@@ -46,7 +46,7 @@ pub(super) struct TraceArguments {
     format: TraceFormat,
     /// The maximum number of events
     #[arg(long, value_name = "N", default_value_t = 100_000, value_parser = clap::value_parser!(u32).range(1..=10_000_000))]
-    most: u32,
+    max_events: u32,
     /// The file to write; an earlier trace in this format is replaced [default: standard output]
     #[arg(long, short, value_name = "FILE", default_value = "-", hide_default_value = true)]
     out: PathBuf,
@@ -78,7 +78,7 @@ pub(super) fn trace(arguments: &TraceArguments) -> Result<(), CliError> {
     let write =
         output_target(&arguments.out, arguments.format.signature(), "use another name, such as trace.json")?;
     let scenario = arguments.source.read()?;
-    check_replication(arguments.replication, &scenario)?;
+    check_run(arguments.run, &scenario)?;
     let (from, until) = time_window(arguments, &scenario)?;
     let (selects, nodes) = selected_nodes(arguments, &scenario)?;
     let simulation = ScenarioRunner { scenario: &scenario, by_second: false };
@@ -87,12 +87,12 @@ pub(super) fn trace(arguments: &TraceArguments) -> Result<(), CliError> {
     stop_on_interrupt(&control);
     control.planned_work.store(1_000, Ordering::Relaxed);
     let progress = Progress::show(&control, !arguments.quiet);
-    let event_filter = Some(EventFilter { from, until, max_events: arguments.most as usize, selects });
+    let event_filter = Some(EventFilter { from, until, max_events: arguments.max_events as usize, selects });
     let outcome =
-        simulation.simulate(arguments.replication, event_filter, &control).ok_or(RunnerError::Interrupted)?;
+        simulation.simulate(arguments.run, event_filter, &control).ok_or(RunnerError::Interrupted)?;
     let trace = Trace {
         scenario: &scenario,
-        replication: arguments.replication,
+        run: arguments.run,
         window: (from, until),
         nodes: nodes.as_deref(),
         event_log: &outcome.event_log,
@@ -123,11 +123,13 @@ fn omitted_events_note(trace: &Trace<'_>) -> Option<String> {
     match (omitted, omitted_before) {
         (0, 0) => None,
         (_, 0) => Some(format!(
-            "{in_window}\n  = select a shorter time with --from and --until, or nodes with --of or --among, or increase --most"
+            "{in_window}\n  = select a shorter time with --from and --until, or nodes with --of or --among, or increase --max-events"
         )),
-        (0, _) => Some(format!("{before_window}\n  = select nodes with --of or --among, or increase --most")),
+        (0, _) => {
+            Some(format!("{before_window}\n  = select nodes with --of or --among, or increase --max-events"))
+        }
         _ => Some(format!(
-            "{in_window}\n{before_window}\n  = select nodes with --of or --among, or increase --most; --from and --until \
+            "{in_window}\n{before_window}\n  = select nodes with --of or --among, or increase --max-events; --from and --until \
              only reduce the former"
         )),
     }

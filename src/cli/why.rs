@@ -17,27 +17,26 @@ pub(super) fn why(arguments: &WhyArguments) -> Result<(), CliError> {
     let text = arguments.source.text()?;
     let scenario = arguments.source.read_with(&text, None)?;
     let simulation = ScenarioRunner { scenario: &scenario, by_second: false };
-    check_replication(arguments.replication, &scenario)?;
+    check_run(arguments.run, &scenario)?;
     check_run_fits(&scenario)?;
     let control = RunControl { work: 1_000, ..RunControl::default() };
     stop_on_interrupt(&control);
     // The first simulation finds the incident, the second records the events around it.
     control.planned_work.store(2_000, Ordering::Relaxed);
     let progress = Progress::show(&control, !arguments.quiet);
-    let replication = arguments.replication;
-    let outcome = simulation.simulate(replication, None, &control).ok_or(RunnerError::Interrupted)?;
+    let run = arguments.run;
+    let outcome = simulation.simulate(run, None, &control).ok_or(RunnerError::Interrupted)?;
     let (number, what) = choose_incident(arguments, &outcome.outcome)?;
     let incident = Incident {
         scenario: &scenario,
-        replication,
+        run,
         number,
         kind: what,
         outcome: &outcome.outcome,
         clock: Clock(None),
     };
     let event_filter = Some(incident.event_filter());
-    let recorded =
-        simulation.simulate(replication, event_filter, &control).ok_or(RunnerError::Interrupted)?;
+    let recorded = simulation.simulate(run, event_filter, &control).ok_or(RunnerError::Interrupted)?;
     let is_cheap = RunCost::of(&simulation).events <= MAX_EVENTS_TO_TRY;
     let interrupted = Cell::new(false);
     let helps = |setting: &str, is_better: &dyn Fn(&Outcome) -> bool| {
@@ -46,8 +45,7 @@ pub(super) fn why(arguments: &WhyArguments) -> Result<(), CliError> {
         if !is_cheap {
             return true;
         }
-        let outcome =
-            ScenarioRunner { scenario: &scenario, by_second: false }.simulate(replication, None, &control);
+        let outcome = ScenarioRunner { scenario: &scenario, by_second: false }.simulate(run, None, &control);
         interrupted.set(interrupted.get() || outcome.is_none());
         outcome.is_some_and(|outcome| is_better(&outcome.outcome))
     };
@@ -71,8 +69,8 @@ pub(super) fn check_run_fits(scenario: &Scenario) -> Result<(), CliError> {
     Resources::default().threads(&plan, false).map(drop)
 }
 
-/// Returns an error if there is no replication with this number.
-pub(super) fn check_replication(requested: u32, scenario: &Scenario) -> Result<(), CliError> {
+/// Returns an error if there is no run with this number.
+pub(super) fn check_run(requested: u32, scenario: &Scenario) -> Result<(), CliError> {
     let runs = scenario.replications;
     if requested < runs {
         return Ok(());
@@ -82,7 +80,7 @@ pub(super) fn check_replication(requested: u32, scenario: &Scenario) -> Result<(
         _ => format!("they are numbered from 0 to {}", runs - 1),
     };
     Err(input_error(
-        format!("there is no replication {requested}: {existing}"),
+        format!("there is no run {requested}: {existing}"),
         "use --replications to simulate more",
     ))
 }
@@ -93,7 +91,7 @@ fn choose_incident<'f>(
     outcome: &'f Outcome,
 ) -> Result<(usize, IncidentKind<'f>), CliError> {
     let Outcome { wrong_opinions, crashes, .. } = outcome;
-    let replication = arguments.replication;
+    let run = arguments.run;
     let number = arguments.wrong_opinion.or(arguments.crash).unwrap_or(1) as usize;
     let wrong_opinion = || {
         wrong_opinions
@@ -108,32 +106,34 @@ fn choose_incident<'f>(
                 let kept = wrong_opinions.len();
                 return input_error(
                     format!(
-                        "replication {replication} has {total} wrong opinions, but only the first {kept} can be explained"
+                        "run {run} has {total} wrong opinions, but only the first {kept} can be explained"
                     ),
                     "use one of those; the others usually have the same causes",
                 );
             }
-            no_such_incident(total, "wrong opinion", number, replication)
+            no_such_incident(total, "wrong opinion", number, run)
         }),
-        (None, Some(_)) => crash().ok_or_else(|| no_such_incident(crashes.len() as u64, "crash", number, replication)),
+        (None, Some(_)) => {
+            crash().ok_or_else(|| no_such_incident(crashes.len() as u64, "crash", number, run))
+        }
         (None, None) => wrong_opinion().or_else(crash).ok_or_else(|| {
             input_error(
-                format!("replication {replication} has no wrong opinions and no crashes"),
+                format!("run {run} has no wrong opinions and no crashes"),
                 "the columns `wrong_opinions` and `crashes` of runs.csv show which runs have any",
             )
         }),
     }
 }
 
-fn no_such_incident(total: u64, what: &str, requested: usize, replication: u32) -> CliError {
+fn no_such_incident(total: u64, what: &str, requested: usize, run: u32) -> CliError {
     let plural = if what == "crash" { "crashes" } else { "wrong opinions" };
     let reason = match total {
-        0 => format!("replication {replication} has no {plural}"),
-        1 => format!("there is no {what} {requested}: replication {replication} has only one"),
-        _ => format!("there is no {what} {requested}: replication {replication} has {total} {plural}"),
+        0 => format!("run {run} has no {plural}"),
+        1 => format!("there is no {what} {requested}: run {run} has only one"),
+        _ => format!("there is no {what} {requested}: run {run} has {total} {plural}"),
     };
     let help = match total {
-        0 => "try another replication; the table runs.csv shows which have any",
+        0 => "try another run; the table runs.csv shows which have any",
         _ => "they are numbered from 1",
     };
     input_error(reason, help)

@@ -30,7 +30,7 @@ pub trait FromValue<Context = ()>: Sized {
 /// An enum whose variants are the possible words of a key, with the names that serde gives them.
 pub trait Keyword: for<'de> Deserialize<'de> {}
 
-/// The maximum of every count in a scenario: nodes, replications, misses.
+/// The maximum of every count in a scenario: nodes, runs, misses.
 pub const MAX_COUNT: u32 = 100_000_000;
 
 impl<C> FromValue<C> for Span {

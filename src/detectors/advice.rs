@@ -21,8 +21,8 @@ pub trait Advice: DynDetector {
     fn shortest_time_to_suspicion(&self, interval: Span) -> Option<SilenceBeforeSuspicion> {
         self.time_to_suspicion(&SteadyHeartbeats {
             interval,
-            mean_delay: 0.0,
-            delay_deviation: 0.0,
+            mean_latency: 0.0,
+            latency_deviation: 0.0,
             loss: 0.0,
         })
     }
@@ -47,8 +47,8 @@ pub trait Advice: DynDetector {
         false
     }
 
-    /// Whether one response resets the count of unanswered probes.
-    fn resets_on_response(&self) -> bool {
+    /// Whether one reply resets the count of unanswered probes.
+    fn resets_on_reply(&self) -> bool {
         true
     }
 }

@@ -92,8 +92,8 @@ impl<'a> Detector for AnyDetector<'a> {
     }
 
     #[inline]
-    fn response_missed(&self, history: &mut AnyHistory<'a>, since: Time) {
-        forward!(self.response_missed(history, since))
+    fn reply_missed(&self, history: &mut AnyHistory<'a>, since: Time) {
+        forward!(self.reply_missed(history, since))
     }
 
     fn trusted_again(&self, history: &mut AnyHistory<'a>) {
@@ -137,7 +137,7 @@ pub trait DynHistory {
     fn deadline(&self) -> Time;
     fn silent_since(&self) -> Time;
     fn next_heartbeat_announced(&mut self, period: Span);
-    fn response_missed(&mut self, since: Time);
+    fn reply_missed(&mut self, since: Time);
     fn trusted_again(&mut self);
 }
 
@@ -163,8 +163,8 @@ impl<D: Detector> DynHistory for HistoryWithDetector<'_, D> {
         self.detector.next_heartbeat_announced(&mut self.history, period);
     }
 
-    fn response_missed(&mut self, since: Time) {
-        self.detector.response_missed(&mut self.history, since);
+    fn reply_missed(&mut self, since: Time) {
+        self.detector.reply_missed(&mut self.history, since);
     }
 
     fn trusted_again(&mut self) {

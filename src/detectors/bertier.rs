@@ -24,7 +24,7 @@ const GAMMA: f64 = 0.1;
 crate::table! {
     /// The expected arrival of the next heartbeat plus a margin that adapts to the network.
     pub struct Bertier(heartbeats: HeartbeatTiming) {
-        /// The weight of the variation of the delay in the margin. A larger value tolerates later heartbeats.
+        /// The weight of the variation of the latency in the margin. A larger value tolerates later heartbeats.
         phi: f64 = default(4.0).between(1e-6, 1000),
         /// How many heartbeats the estimate uses.
         window: u32 = default(1000).between(1, Window::MAX_VALUES),
@@ -111,7 +111,7 @@ impl Advice for Bertier {
     /// With a constant latency the margin is zero. Otherwise it depends on the heartbeats received.
     fn time_to_suspicion(&self, steady: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
         let silence_timeout = self.interval;
-        (steady.delay_deviation == 0.0).then_some(SilenceBeforeSuspicion::of(silence_timeout))
+        (steady.latency_deviation == 0.0).then_some(SilenceBeforeSuspicion::of(silence_timeout))
     }
 
     fn history_bytes(&self, heartbeats: f64) -> f64 {
@@ -225,10 +225,10 @@ mod tests {
     }
 
     /// Draws a latency in seconds.
-    type DrawDelay = fn(&mut Random) -> f64;
+    type DrawLatency = fn(&mut Random) -> f64;
 
     /// Latency distribution, phi; the expected value of `phi` × deviation, and its standard error.
-    const BE_02: [(DrawDelay, f64, f64, f64); 3] = [
+    const BE_02: [(DrawLatency, f64, f64, f64); 3] = [
         (|stream| -0.02 * libm::log1p(-stream.fraction()), 4.0, 0.060_436_06, 0.000_12),
         (|stream| -0.02 * libm::log1p(-stream.fraction()), 2.0, 0.030_218_03, 0.000_061),
         (|stream| 0.1 * stream.fraction(), 4.0, 0.101_808_4, 0.000_094),

@@ -5,8 +5,8 @@
 //! - Heartbeats, `count_by = "elapsed"`: a timeout of `misses` intervals since the last arrival.
 //! - Heartbeats, `count_by = "ticks"`: a watchdog ticks once per interval, and counts the ticks before which
 //!   nothing arrived.
-//! - Probes: a miss is a probe that timed out. A response resets the count (`on_success = "reset"`), or
-//!   reduces it by one (`"decrement"`). With `"decrement"`, a node that fails more often than it responds is
+//! - Probes: a miss is a probe that timed out. A reply resets the count (`on_success = "reset"`), or
+//!   reduces it by one (`"decrement"`). With `"decrement"`, a node that fails more often than it replies is
 //!   found, too.
 
 #[cfg(test)]
@@ -38,12 +38,12 @@ crate::table! {
         },
         /// The time of the first tick after watching starts. Only with `"ticks"`.
         phase: Option<Span> = optional(),
-        /// A response resets the number of failed probes, or reduces it by one. Only where nodes are probed.
+        /// A reply resets the number of failed probes, or reduces it by one. Only where nodes are probed.
         on_success: Option<OnSuccess> = default(OnSuccess::Reset)
             => heartbeats.probe_timeout.is_some().then_some(on_success),
         #[serde(skip)]
         interval: Span => heartbeats.interval,
-        /// How long a response may take, where nodes are probed.
+        /// How long a reply may take, where nodes are probed.
         #[serde(skip)]
         probe_timeout: Option<Span> => heartbeats.probe_timeout,
         /// The shortest and longest time to the next heartbeat, where heartbeats announce it.
@@ -68,7 +68,7 @@ enum MissCounting {
 
 impl Keyword for MissCounting {}
 
-/// What a response does to the count of misses.
+/// What a reply does to the count of misses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum OnSuccess {
@@ -85,7 +85,7 @@ pub struct History {
     /// The start of monitoring. Where heartbeats announce the next one: the current timeout, as a time after
     /// the start of the run.
     reference: Time,
-    /// The last heartbeat. Where nodes are probed: the last response, or the miss that reached the limit.
+    /// The last heartbeat. Where nodes are probed: the last reply, or the miss that reached the limit.
     last: Time,
     /// Unanswered probes that still count, at most [`Misses::misses`].
     misses: u32,
@@ -170,7 +170,7 @@ impl Detector for Misses {
     }
 
     #[inline]
-    fn response_missed(&self, history: &mut History, since: Time) {
+    fn reply_missed(&self, history: &mut History, since: Time) {
         if history.misses < self.misses {
             history.misses += 1;
             if history.misses == self.misses {
@@ -184,7 +184,7 @@ impl Detector for Misses {
     }
 
     fn has_fixed_timeout(&self) -> bool {
-        // If a response resets the count, the deadline does not depend on earlier responses.
+        // If a reply resets the count, the deadline does not depend on earlier replies.
         self.count_by == Some(MissCounting::Elapsed) || self.on_success == Some(OnSuccess::Reset)
     }
 
@@ -232,7 +232,7 @@ impl Advice for Misses {
         self.probe_timeout.is_some()
     }
 
-    fn resets_on_response(&self) -> bool {
+    fn resets_on_reply(&self) -> bool {
         self.on_success != Some(OnSuccess::Decrement)
     }
 

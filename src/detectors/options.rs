@@ -85,7 +85,7 @@ impl DetectorConfig {
             table.report("timestamp", "`timestamp` has no meaning where unanswered probes are counted", help);
         }
         if self.cutoff.is_some() {
-            let help = "leave it out: a response is too late after probe_timeout";
+            let help = "leave it out: a reply is too late after probe_timeout";
             table.report("cutoff", "`cutoff` has no meaning where unanswered probes are counted", help);
         }
     }

@@ -210,10 +210,10 @@ impl Advice for Phi {
         /// Above this many standard deviations, a limit is reached too rarely to matter.
         const MARGIN: f64 = 5.0;
         let (interval, arriving) = (steady.interval.seconds(), 1.0 - steady.loss);
-        let latency_deviation = core::f64::consts::SQRT_2 * steady.delay_deviation;
+        let latency_deviation = core::f64::consts::SQRT_2 * steady.latency_deviation;
         let (mean, loss_deviation) = (interval / arriving, interval * steady.loss.sqrt() / arriving);
         if !mean.is_finite()
-            || !steady.mean_delay.is_finite()
+            || !steady.mean_latency.is_finite()
             || MAX_OVERTAKING * latency_deviation > interval
         {
             return None;

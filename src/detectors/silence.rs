@@ -8,9 +8,9 @@ pub struct SteadyHeartbeats {
     /// The time between two heartbeats.
     pub interval: Span,
     /// The mean latency in seconds.
-    pub mean_delay: f64,
+    pub mean_latency: f64,
     /// The standard deviation of the latency in seconds; infinite if it is unknown.
-    pub delay_deviation: f64,
+    pub latency_deviation: f64,
     /// The share of heartbeats that is lost.
     pub loss: f64,
 }

@@ -45,7 +45,7 @@ pub enum Event {
     /// An observer changes its opinion of a subject.
     OpinionChanged(OpinionChange),
     /// An observer would declare a subject dead, but its rate limit delays that.
-    DeclarationDelayed(#[serde(skip)] Pair),
+    VerdictDelayed(#[serde(skip)] Pair),
     /// An observer receives a heartbeat from a subject that it does not trust.
     HeartbeatReceived {
         /// The observer and the subject.
@@ -57,7 +57,7 @@ pub enum Event {
     },
     /// A node declares a subject dead for the cluster.
     DeclaredDead(#[serde(skip)] Pair),
-    /// A node withdraws this declaration.
+    /// A node withdraws this verdict.
     DeclaredAlive(#[serde(skip)] Pair),
     /// A node changes its role in the election of a leader.
     ElectionRoleChanged {
@@ -207,7 +207,7 @@ impl Event {
             Event::WatchingStarted(pair)
             | Event::WatchingEnded(pair)
             | Event::ConnectionClosed(pair)
-            | Event::DeclarationDelayed(pair)
+            | Event::VerdictDelayed(pair)
             | Event::HeartbeatReceived { pair, .. }
             | Event::DeclaredDead(pair)
             | Event::DeclaredAlive(pair) => of_pair(*pair),

@@ -46,8 +46,8 @@ pub struct Reply {
 pub enum ReplyMeaning {
     /// Nothing: it acknowledges a heartbeat.
     Acknowledgement,
-    /// It is the response to a probe. After the timeout, it counts as missed.
-    Response,
+    /// It is the reply to a probe. After the timeout, it counts as missed.
+    Reply,
     /// It is the heartbeat.
     Heartbeat,
 }

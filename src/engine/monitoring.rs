@@ -10,7 +10,6 @@
 
 mod channels_and_clocks;
 mod deadlines;
-mod declaration_policy;
 mod evidence;
 mod missing_messages;
 mod policy;
@@ -18,6 +17,7 @@ mod quiet_pairs;
 mod rate_limit;
 mod recovery;
 mod tables;
+mod verdict_policy;
 mod watched_pairs;
 
 use super::cluster::{Cluster, NodeId, Pair};
@@ -30,17 +30,15 @@ use super::rng::{RandomPurpose, RandomStreams};
 use super::traits::{Detector, HeartbeatArrival, Opinion, Properties};
 use crate::units::time::{Span, Time};
 use channels_and_clocks::ChannelsAndClocks;
-pub use declaration_policy::{
-    DeclarationLimit, DeclarationPolicy, DeclarationRate, MassFailureAlarm, PauseGuard,
-};
 pub use missing_messages::DropReason;
 use missing_messages::MissingMessageLog;
 pub use policy::{AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, grid_at_or_after};
 pub use quiet_pairs::QuietPair;
-use rate_limit::DeclarationQueues;
-pub use rate_limit::{BYTES_PER_DECLARATION_QUEUE, BYTES_PER_QUEUED_DECLARATION};
+use rate_limit::VerdictQueues;
+pub use rate_limit::{BYTES_PER_QUEUED_VERDICT, BYTES_PER_VERDICT_QUEUE};
 use recovery::{NOT_RECOVERING, Recovery};
 use tables::HeartbeatTables;
+pub use verdict_policy::{MassFailureAlarm, PauseGuard, VerdictLimit, VerdictPolicy, VerdictRate};
 
 /// The number of a detector in its run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -91,7 +89,7 @@ pub struct FailureDetector<D: Detector> {
     /// Records events for traces and explanations, if requested.
     pub(super) event_log: Option<Box<EventLog>>,
     /// Deaths that wait because of the rate limit, if there is one.
-    declaration_queues: Option<Box<DeclarationQueues>>,
+    verdict_queues: Option<Box<VerdictQueues>>,
     /// What the simulation must do next.
     pub notifications: Vec<Notification>,
     /// Whether the topology reacts to opinions, so that observers must be notified of them.
@@ -147,7 +145,7 @@ impl<D: Detector> FailureDetector<D> {
     ) -> FailureDetector<D> {
         let watched_pairs = WatchedPairs::new(cluster, &properties.watches);
         let pair_count = watched_pairs.pair_count();
-        let requires_recovery = policy.declaration.requires_recovery();
+        let requires_recovery = policy.verdict.requires_recovery();
         let uses_scans = matches!(policy.check, CheckSchedule::Scan { .. });
         FailureDetector {
             id: DetectorId(0),
@@ -168,10 +166,10 @@ impl<D: Detector> FailureDetector<D> {
             watched_pairs,
             random_streams,
             event_log: None,
-            declaration_queues: policy
-                .declaration
+            verdict_queues: policy
+                .verdict
                 .limit
-                .map(|limit| Box::new(DeclarationQueues::new(limit, cluster.nodes()))),
+                .map(|limit| Box::new(VerdictQueues::new(limit, cluster.nodes()))),
             notifications: Vec::new(),
             notifies_observers: properties.reacts_to_verdicts,
             scorer,
@@ -235,7 +233,7 @@ impl<D: Detector> FailureDetector<D> {
             }
         }
         self.tables.observer_crashed(observer);
-        if let Some(queues) = &mut self.declaration_queues {
+        if let Some(queues) = &mut self.verdict_queues {
             queues.reset(observer, 0);
         }
     }
@@ -247,7 +245,7 @@ impl<D: Detector> FailureDetector<D> {
 
     /// Whether the simulation may have to handle notifications.
     pub fn can_notify(&self) -> bool {
-        self.notifies_observers || self.declaration_queues.is_some()
+        self.notifies_observers || self.verdict_queues.is_some()
     }
 
     /// Loads the state of a pair into the processor cache. With a million nodes, cache misses are most of the
@@ -272,7 +270,7 @@ impl<D: Detector> FailureDetector<D> {
         self.scorer.reset_opinion(ids, now);
         self.log(now, Event::WatchingStarted(ids));
         let was_watched = self.subjects[slot].is_watched;
-        self.update_declaration_queue((pair.observer, ids.subject), slot, true, now);
+        self.update_verdict_queue((pair.observer, ids.subject), slot, true, now);
         self.subjects[slot] = WatchedSubject::watched_since(&self.policy.detector, now);
         self.adjustments.start(&self.policy.detector, slot, now);
         if !was_watched {
@@ -288,7 +286,7 @@ impl<D: Detector> FailureDetector<D> {
         let ids = pair.ids(node_order);
         self.scorer.reset_opinion(ids, now);
         self.log(now, Event::WatchingEnded(ids));
-        self.update_declaration_queue((pair.observer, ids.subject), slot, false, now);
+        self.update_verdict_queue((pair.observer, ids.subject), slot, false, now);
         if std::mem::take(&mut self.subjects[slot].is_watched) {
             self.scorer.unwatched(ids.subject, now);
         }
@@ -296,21 +294,21 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// Updates the counts of watched and untrusted subjects on which the rate limit depends.
-    fn update_declaration_queue(
+    fn update_verdict_queue(
         &mut self,
         (observer, subject): (NodeIndex, NodeId),
         slot: usize,
         will_watch: bool,
         now: Time,
     ) {
-        let Some(queues) = &mut self.declaration_queues else { return };
+        let Some(queues) = &mut self.verdict_queues else { return };
         let WatchedSubject { is_watched, opinion, .. } = self.subjects[slot];
         queues.watch_changed(
             (observer, subject),
             (is_watched, will_watch),
             is_watched && opinion != Opinion::Trusted,
         );
-        self.schedule_declarations(observer, now);
+        self.schedule_verdicts(observer, now);
     }
 
     /// An observer has received a heartbeat. Returns the time of the next check if it is earlier than the
@@ -325,7 +323,7 @@ impl<D: Detector> FailureDetector<D> {
         now: Time,
     ) -> Option<Time> {
         let slot = self.slot(node_order, pair)?;
-        if !self.subjects[slot].is_watched || now > sent.saturating_add(self.policy.max_delay) {
+        if !self.subjects[slot].is_watched || now > sent.saturating_add(self.policy.max_latency) {
             return None;
         }
         if self.adjustments.has_channels() {
@@ -422,7 +420,7 @@ impl<D: Detector> FailureDetector<D> {
 
     /// A subject has not answered a request in time. Returns the time of the next check if it is earlier than
     /// the pending one.
-    pub fn response_missed(
+    pub fn reply_missed(
         &mut self,
         node_order: &NodeOrder,
         pair: IndexPair,
@@ -433,7 +431,7 @@ impl<D: Detector> FailureDetector<D> {
         if !self.subjects[slot].is_watched {
             return None;
         }
-        self.policy.detector.response_missed(&mut self.subjects[slot].history, since);
+        self.policy.detector.reply_missed(&mut self.subjects[slot].history, since);
         match self.subjects[slot].opinion {
             Opinion::Trusted => self.schedule_check(pair, Some(slot), now),
             Opinion::Suspected => None,

@@ -1,6 +1,6 @@
 //! Compares what observers believe with what is true.
 //!
-//! The [`Scorer`] knows which nodes are up. It receives every opinion and declaration, and computes all
+//! The [`Scorer`] knows which nodes are up. It receives every opinion and verdict, and computes all
 //! results from the two. Protocols and detectors never count anything.
 
 mod availability;
@@ -57,7 +57,7 @@ struct OpinionTimes {
 #[derive(Clone, Debug, Default)]
 struct SubjectOpinions {
     by_observer: BTreeMap<NodeId, OpinionTimes>,
-    /// The observers whose declarations mark the subject down. With [`Authority::FirstObserver`], these are
+    /// The observers whose verdicts mark the subject down. With [`Authority::FirstObserver`], these are
     /// all that consider it dead.
     declared_by: BTreeSet<NodeId>,
     /// Since when the subject has been marked down without a break.
@@ -176,7 +176,7 @@ impl Scorer {
     pub fn reset_opinion(&mut self, pair: Pair, now: Time) {
         self.keep_detection_by(pair, now);
         self.trust(pair, now);
-        self.end_declaration(pair, now);
+        self.end_verdict(pair, now);
         self.drop_opinion(pair, now);
         if self.down[pair.subject.index()] {
             let opinions = self.subjects.entry(pair.subject).or_default();
@@ -184,14 +184,14 @@ impl Scorer {
         }
     }
 
-    /// The opinion of an observer no longer counts. Its declaration for the cluster still does if the
+    /// The opinion of an observer no longer counts. Its verdict for the cluster still does if the
     /// protocol has the authority.
     fn drop_opinion(&mut self, pair: Pair, now: Time) {
         if let Some(opinions) = self.subjects.get_mut(&pair.subject) {
             opinions.by_observer.remove(&pair.observer);
         }
         if self.authority == Authority::FirstObserver {
-            self.end_declaration(pair, now);
+            self.end_verdict(pair, now);
         }
     }
 
@@ -242,11 +242,11 @@ impl Scorer {
         observers.map_or(0, |observers| u64::from(*observers))
     }
 
-    /// A node changes its role. When a node becomes the leader, declarations by crashed nodes end.
+    /// A node changes its role. When a node becomes the leader, verdicts by crashed nodes end.
     pub fn set_election_role(&mut self, node: NodeId, role: ElectionRole, now: Time) {
         if role == ElectionRole::Leader {
             self.open_crashes().into_iter().for_each(|crashed| self.keep_detection(crashed, now));
-            self.drop_declarations_of_crashed(now);
+            self.drop_verdicts_of_crashed(now);
         }
         if let Some(leaders) = &mut self.leaders {
             leaders.set_role(node, role, now);

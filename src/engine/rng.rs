@@ -1,4 +1,4 @@
-//! Random numbers that depend only on the seed, the replication, the purpose, the entity and an index.
+//! Random numbers that depend only on the seed, the run, the purpose, the entity and an index.
 //!
 //! They do not depend on the order of events. For example, the crash times of node 7 are the same for every
 //! topology and detector. So two scenarios that differ in one setting differ only by the effects of that
@@ -48,7 +48,7 @@ pub enum RandomPurpose {
     Duplicate = 16,
 }
 
-/// All random numbers of one replication.
+/// All random numbers of one run.
 #[derive(Clone, Copy, Debug)]
 pub struct RandomStreams {
     root: u64,
@@ -74,9 +74,9 @@ pub struct Random {
 }
 
 impl RandomStreams {
-    /// The streams of one replication of a scenario.
-    pub fn new(seed: u64, replication: u64) -> RandomStreams {
-        RandomStreams { root: mix(mix(seed ^ 0x6862_7369_6d5f_3031) ^ replication.wrapping_mul(STEP)) }
+    /// The streams of one run of a scenario.
+    pub fn new(seed: u64, run: u64) -> RandomStreams {
+        RandomStreams { root: mix(mix(seed ^ 0x6862_7369_6d5f_3031) ^ run.wrapping_mul(STEP)) }
     }
 
     /// The streams for one purpose.
@@ -236,8 +236,8 @@ mod tests {
 
     #[test]
     fn every_part_of_the_key_matters() {
-        let draw = |seed, replication, purpose, entity, index| {
-            RandomStreams::new(seed, replication).of(purpose).at(entity, index).bits()
+        let draw = |seed, run, purpose, entity, index| {
+            RandomStreams::new(seed, run).of(purpose).at(entity, index).bits()
         };
         let reference = draw(1, 0, RandomPurpose::Phase, 0, 0);
         for other in [

@@ -65,7 +65,7 @@ pub struct Run<'a> {
 
 /// The result of a run.
 #[derive(Clone, Debug)]
-pub struct RunResult {
+pub struct EngineOutput {
     /// The opinions of the observers, compared with the truth.
     pub outcome: Outcome,
     /// How many messages were sent, delivered and lost.
@@ -126,7 +126,7 @@ pub fn simulate<T: Topology, D: Detector>(
     run: &Run<'_>,
     settings: &[MonitoringPolicy<D>],
     control: &RunControl,
-) -> Option<Vec<RunResult>> {
+) -> Option<Vec<EngineOutput>> {
     let properties = topology.properties(run.cluster);
     let detector = |(id, settings)| failure_detector(run, &properties, DetectorId(id), settings);
     let mut detectors: Vec<FailureDetector<D>> = (0..).zip(settings).map(detector).collect();
@@ -378,7 +378,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         }
     }
 
-    /// Passes new opinions of the detectors to their observers, and schedules delayed declarations.
+    /// Passes new opinions of the detectors to their observers, and schedules delayed verdicts.
     #[inline]
     fn notify_observers(&mut self) {
         if self.state.can_have_notifications
@@ -514,7 +514,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     }
 
     /// The result for each detector.
-    fn finish(self) -> Vec<RunResult> {
+    fn finish(self) -> Vec<EngineOutput> {
         let mut state = self.state;
         for node_state in &state.node_states {
             let traffic = &mut state.traffic;
@@ -533,7 +533,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             let outcome = detector.scorer.finish(run.end, &observers_by_node);
             let mut digest = outcome.digest;
             traffic.add_to(&mut digest);
-            RunResult { outcome, traffic: traffic.clone(), events, counted_messages, event_log, digest }
+            EngineOutput { outcome, traffic: traffic.clone(), events, counted_messages, event_log, digest }
         };
         detectors.into_iter().map(result).collect()
     }

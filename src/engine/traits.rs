@@ -236,9 +236,9 @@ pub trait Context<T: Topology + ?Sized> {
     /// there was one of member `first + i`. Numbers are faster than `bool` here.
     fn heartbeats_received(&mut self, first: u32, members: &[u16], sent: Time);
     /// Reports an answer of `subject`, sent at `sent`, to a request that was sent at `requested_at`.
-    fn response_received(&mut self, subject: NodeId, requested_at: Time, sent: Time);
+    fn reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time);
     /// Reports that `subject` did not answer in time, which is certain since `since`.
-    fn response_missed(&mut self, subject: NodeId, since: Time);
+    fn reply_missed(&mut self, subject: NodeId, since: Time);
     /// Reports that the heartbeat that was just received, sent at `sent`, announced the next one after `period`.
     fn next_heartbeat_announced(&mut self, subject: NodeId, sent: Time, period: Span);
 
@@ -252,7 +252,7 @@ pub trait Context<T: Topology + ?Sized> {
     fn trust(&mut self, subject: NodeId);
     /// Declares `subject` dead for the cluster, where [`Authority::Protocol`] decides.
     fn declare_dead(&mut self, subject: NodeId);
-    /// Withdraws this declaration.
+    /// Withdraws this verdict.
     fn declare_alive(&mut self, subject: NodeId);
     /// This node has a new role in the election of a leader.
     fn set_election_role(&mut self, role: ElectionRole);
@@ -286,7 +286,7 @@ pub trait Detector: Clone + Sync {
     fn next_heartbeat_announced(&self, _history: &mut Self::History, _period: Span) {}
 
     /// The node did not answer a request in time, which is certain since `since`.
-    fn response_missed(&self, _history: &mut Self::History, _since: Time) {}
+    fn reply_missed(&self, _history: &mut Self::History, _since: Time) {}
 
     /// A heartbeat has just ended a suspicion. A detector that counts failures can reset its counter here.
     fn trusted_again(&self, _history: &mut Self::History) {}

@@ -36,8 +36,8 @@ crate::table! {
         pub at: Span = required("1m"),
         /// How long it lasts.
         pub r#for: Span = required("3s").above(0),
-        /// The additional latency. Only with `"delay"`, which requires it.
-        pub delay: Option<Span> = optional(),
+        /// The additional latency. Only with `"latency"`, which requires it.
+        pub latency: Option<Span> = optional(),
         /// The additional packet loss. Only with `"loss"`, which requires it.
         pub loss: Option<f64> = optional().between(0, 1),
         /// Where to find it in the original log.
@@ -49,7 +49,7 @@ crate::table! {
 
 impl ReplayEvent {
     fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
-        for kind in [ReplayKind::Delay, ReplayKind::Loss] {
+        for kind in [ReplayKind::Latency, ReplayKind::Loss] {
             let key = kind.word();
             if table.has(key) != (self.kind == kind) {
                 table.report(
@@ -79,10 +79,10 @@ impl ReplayEvent {
                 let degradation = Degradation { links, loss, latency_factor: 1.0, added_latency: Span::ZERO };
                 (FaultTarget::Node(node), FaultEffect::Degradation(Arc::new(degradation)))
             }
-            ReplayKind::Delay => {
+            ReplayKind::Latency => {
                 let (sender, receivers) = (node.0..node.0 + 1, 0..cluster.nodes());
                 let links = DegradedLinks::Between(vec![sender], vec![receivers]);
-                let added_latency = self.delay.unwrap_or_default();
+                let added_latency = self.latency.unwrap_or_default();
                 let degradation = Degradation { links, loss: 0.0, latency_factor: 1.0, added_latency };
                 (FaultTarget::Network, FaultEffect::Degradation(Arc::new(degradation)))
             }

@@ -22,8 +22,8 @@ fn scenario(head: &[&str], faults: &[&str]) -> Scenario {
     Scenario::read(&document, Path::new("")).unwrap_or_else(|page| panic!("{page}"))
 }
 
-fn plan(scenario: &Scenario, replication: u64) -> Vec<(Time, FaultEvent)> {
-    let streams = RandomStreams::new(scenario.seed, replication);
+fn plan(scenario: &Scenario, run: u64) -> Vec<(Time, FaultEvent)> {
+    let streams = RandomStreams::new(scenario.seed, run);
     plan_all(&scenario.faults, &scenario.cluster(), Time::ZERO + scenario.duration, streams)
 }
 

@@ -4,7 +4,7 @@
 
 use std::fmt;
 
-use super::DelayDistribution;
+use super::DurationDistribution;
 use crate::config::required;
 use crate::engine::network::Sampler;
 use crate::engine::rng::Random;
@@ -25,7 +25,7 @@ impl Constant {
     }
 }
 
-impl DelayDistribution for Constant {
+impl DurationDistribution for Constant {
     #[inline]
     fn draw(&self, _stream: &mut Random) -> Span {
         self.value

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use super::constant::Constant;
-use super::{DelayDistribution, DistributionKind};
+use super::{DistributionKind, DurationDistribution};
 use crate::config::{FileLoader, TableReader, default, optional};
 use crate::engine::network::Sampler;
 use crate::engine::rng::Random;

@@ -6,7 +6,7 @@
 //!
 //! The format of the file is never guessed. If a line of a list or table is wrong, the file is refused.
 
-mod delays;
+mod durations;
 mod rows;
 #[cfg(test)]
 mod tests;
@@ -17,7 +17,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::DelayDistribution;
+use super::DurationDistribution;
 use crate::config::{
     FileLoader, FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default,
     optional, required,
@@ -25,13 +25,13 @@ use crate::config::{
 use crate::engine::rng::Random;
 use crate::units::time::Span;
 use crate::logs::{PauseLog, PingLog};
-use delays::DelayFileError;
+use durations::DurationFileError;
 
 crate::table! {
     /// Measured values from a file. Each value is equally likely.
     pub struct Empirical(loader: FileLoader) {
         /// The file, relative to the folder of the scenario.
-        file: String = required("delays.txt"),
+        file: String = required("durations.txt"),
         /// The format of the file.
         format: Format = default(Format::Lines),
         /// The column of a table: its name in the header, or its number if there is no header.
@@ -40,7 +40,7 @@ crate::table! {
         unit: Option<Unit> = optional(),
         /// The values in ascending order; at least one.
         #[serde(skip)]
-        delays: Arc<[Span]> => Arc::default(),
+        durations: Arc<[Span]> => Arc::default(),
     }
     check Empirical::load;
 }
@@ -96,18 +96,18 @@ impl Empirical {
         if table.has_errors() {
             return;
         }
-        let text = loader.load(&self.file).map_err(DelayFileError::from);
+        let text = loader.load(&self.file).map_err(DurationFileError::from);
         let read =
             |text: Arc<str>| self.format.read_values(&self.file, &text, self.column.as_ref(), self.unit);
         let mut values = match text.and_then(read) {
-            Ok(delays) => delays,
-            Err(DelayFileError { key, reason, help }) => return table.report(key, reason, help),
+            Ok(durations) => durations,
+            Err(DurationFileError { key, reason, help }) => return table.report(key, reason, help),
         };
         if self.format == Format::Ping {
             values.iter_mut().for_each(|value| *value = Span::from_nanos(value.nanos() / 2));
         }
         values.sort_unstable();
-        self.delays = values.into();
+        self.durations = values.into();
     }
 
     fn check_keys(&self, table: &TableReader<'_>) {
@@ -148,9 +148,9 @@ impl Format {
         text: &str,
         column: Option<&Column>,
         unit: Option<Unit>,
-    ) -> Result<Vec<Span>, DelayFileError> {
+    ) -> Result<Vec<Span>, DurationFileError> {
         let text = text.trim_start_matches('\u{feff}');
-        let delays = match (self, column) {
+        let durations = match (self, column) {
             (Format::Csv, Some(column)) => rows::read_column(file, text, b',', column, unit),
             (Format::Tsv, Some(column)) => rows::read_column(file, text, b'\t', column, unit),
             (Format::Ping, _) => {
@@ -163,14 +163,14 @@ impl Format {
                 .collect()),
             _ => rows::read_lines(file, text, unit),
         }?;
-        if !delays.is_empty() {
-            return Ok(delays);
+        if !durations.is_empty() {
+            return Ok(durations);
         }
         let (what, help) = match column {
-            None => ("delays", "write one delay per line, such as 12.3ms"),
-            Some(_) => ("rows", "write one row per delay"),
+            None => ("durations", "write one duration per line, such as 12.3ms"),
+            Some(_) => ("rows", "write one row per duration"),
         };
-        Err(DelayFileError::file(format!("{} holds no {what}", file.escape_debug()), help))
+        Err(DurationFileError::file(format!("{} holds no {what}", file.escape_debug()), help))
     }
 }
 
@@ -193,42 +193,42 @@ impl<C> FromValue<C> for Column {
     }
 }
 
-impl DelayDistribution for Empirical {
+impl DurationDistribution for Empirical {
     fn draw(&self, stream: &mut Random) -> Span {
         // The high half of the product: uniform over all values, except for one part in 2⁶⁴ / count.
-        let index = (u128::from(stream.bits()) * self.delays.len() as u128) >> 64;
-        self.delays[index as usize]
+        let index = (u128::from(stream.bits()) * self.durations.len() as u128) >> 64;
+        self.durations[index as usize]
     }
 
     fn cdf(&self, seconds: f64) -> f64 {
-        self.delays.partition_point(|delay| delay.seconds() <= seconds) as f64 / self.delays.len() as f64
+        self.durations.partition_point(|duration| duration.seconds() <= seconds) as f64 / self.durations.len() as f64
     }
 
     fn quantile(&self, level: f64) -> f64 {
         // The fewest values whose share, computed as in `cdf`, reaches the level.
-        let count = self.delays.len();
+        let count = self.durations.len();
         let mut count_up_to = ((level * count as f64) as usize).clamp(1, count);
         if (count_up_to as f64 / (count as f64)) < level {
             count_up_to = (count_up_to + 1).min(count);
         }
-        self.delays[count_up_to - 1].seconds()
+        self.durations[count_up_to - 1].seconds()
     }
 
     fn capped_mean(&self, limit: f64) -> f64 {
-        let sum: f64 = self.delays.iter().map(|delay| delay.seconds().min(limit)).sum();
-        sum / self.delays.len() as f64
+        let sum: f64 = self.durations.iter().map(|duration| duration.seconds().min(limit)).sum();
+        sum / self.durations.len() as f64
     }
 }
 
 impl fmt::Display for Empirical {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let count = self.delays.len();
+        let count = self.durations.len();
         let plural = if count == 1 { "" } else { "s" };
         let half = if self.format == Format::Ping { "half of " } else { "" };
         let noun = match self.format {
             Format::JvmGc => "pause",
             Format::Ping => "round trip",
-            _ => "delay",
+            _ => "duration",
         };
         write!(f, "empirical, {half}{count} {noun}{plural} from ")?;
         match &self.column {

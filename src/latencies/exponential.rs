@@ -7,7 +7,7 @@ use std::fmt;
 
 use rand_distr::{Distribution, Exp1};
 
-use super::DelayDistribution;
+use super::DurationDistribution;
 use crate::config::required;
 use crate::engine::rng::Random;
 use crate::units::time::Span;
@@ -22,7 +22,7 @@ crate::table! {
     }
 }
 
-impl DelayDistribution for Exponential {
+impl DurationDistribution for Exponential {
     fn draw(&self, stream: &mut Random) -> Span {
         let wait: f64 = Exp1.sample(stream);
         Span::from_seconds(self.mean_seconds * wait)

@@ -7,7 +7,7 @@ use std::fmt;
 
 use rand_distr::Distribution;
 
-use super::{DelayDistribution, capped_share};
+use super::{DurationDistribution, capped_share};
 use crate::config::required;
 use crate::engine::rng::Random;
 use crate::units::time::Span;
@@ -29,7 +29,7 @@ crate::table! {
     }
 }
 
-impl DelayDistribution for Gamma {
+impl DurationDistribution for Gamma {
     fn draw(&self, stream: &mut Random) -> Span {
         Span::from_seconds(self.sampler.sample(stream))
     }

@@ -12,7 +12,7 @@ use std::fmt;
 
 use rand_distr::{Distribution, StandardNormal};
 
-use super::{DelayDistribution, capped_share};
+use super::{DurationDistribution, capped_share};
 use crate::config::{TableReader, optional};
 use crate::engine::network::Sampler;
 use crate::engine::rng::{Random, RandomByTime};
@@ -93,7 +93,7 @@ impl LogNormal {
     }
 }
 
-impl DelayDistribution for LogNormal {
+impl DurationDistribution for LogNormal {
     #[inline(always)]
     fn draw(&self, stream: &mut Random) -> Span {
         self.latency_at(StandardNormal.sample(stream))

@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-use super::{DelayDistribution, LatencyDistribution};
+use super::{DurationDistribution, LatencyDistribution};
 use crate::config::{FileLoader, required};
 use crate::engine::rng::Random;
 use crate::units::time::Span;
@@ -54,7 +54,7 @@ impl Mixture {
     }
 }
 
-impl DelayDistribution for Mixture {
+impl DurationDistribution for Mixture {
     fn draw(&self, stream: &mut Random) -> Span {
         let random = stream.fraction();
         // The last part also covers rounding errors above its cumulative share.

@@ -11,7 +11,7 @@ use std::fmt;
 
 use rand_distr::{Distribution, StandardNormal};
 
-use super::DelayDistribution;
+use super::DurationDistribution;
 use crate::config::required;
 use crate::engine::rng::Random;
 use crate::units::time::Span;
@@ -40,7 +40,7 @@ impl Normal {
     }
 }
 
-impl DelayDistribution for Normal {
+impl DurationDistribution for Normal {
     fn draw(&self, stream: &mut Random) -> Span {
         let z: f64 = StandardNormal.sample(stream);
         // The conversion turns negative values into zero.

@@ -9,7 +9,7 @@ use std::fmt;
 
 use rand_distr::{Distribution, Exp1};
 
-use super::DelayDistribution;
+use super::DurationDistribution;
 use crate::config::required;
 use crate::engine::rng::Random;
 use crate::units::time::Span;
@@ -29,7 +29,7 @@ crate::table! {
     }
 }
 
-impl DelayDistribution for Pareto {
+impl DurationDistribution for Pareto {
     fn draw(&self, stream: &mut Random) -> Span {
         // The logarithm of a Pareto variable is exponential.
         let wait: f64 = Exp1.sample(stream);

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use super::LatencyDistribution;
 use crate::config::{Diagnostics, Document, Table, read_table};
 
-/// The folder with the files of delays.
+/// The folder with the files of durations.
 fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("src/latencies/tests")
 }

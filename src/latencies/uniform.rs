@@ -4,7 +4,7 @@
 
 use std::fmt;
 
-use super::DelayDistribution;
+use super::DurationDistribution;
 use crate::config::{TableReader, required};
 use crate::engine::rng::Random;
 use crate::units::time::Span;
@@ -33,7 +33,7 @@ impl Uniform {
     }
 }
 
-impl DelayDistribution for Uniform {
+impl DurationDistribution for Uniform {
     fn draw(&self, stream: &mut Random) -> Span {
         self.min + Span::from_seconds(stream.fraction() * self.width)
     }

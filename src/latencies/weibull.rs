@@ -8,7 +8,7 @@ use std::fmt;
 
 use rand_distr::{Distribution, Exp1};
 
-use super::{DelayDistribution, capped_share};
+use super::{DurationDistribution, capped_share};
 use crate::config::required;
 use crate::engine::rng::Random;
 use crate::units::time::Span;
@@ -36,7 +36,7 @@ impl Weibull {
     }
 }
 
-impl DelayDistribution for Weibull {
+impl DurationDistribution for Weibull {
     fn draw(&self, stream: &mut Random) -> Span {
         let wait: f64 = Exp1.sample(stream);
         Span::from_seconds(self.scale_seconds * libm::pow(wait, self.power))

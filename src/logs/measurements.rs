@@ -132,7 +132,7 @@ pub(super) fn replay(name: &str, nodes: &str, period: f64, mut events: Vec<LogEv
     let row = |event: &LogEvent| {
         let (at, length) = (duration(event.start.at.min(period)), duration(event.length));
         let mut keys = vec![format!("kind = \"{}\", at = {at}, for = {length}", event.kind.word())];
-        keys.extend(event.delay.map(|delay| format!("delay = {}", duration(delay))));
+        keys.extend(event.latency.map(|latency| format!("latency = {}", duration(latency))));
         keys.extend(event.loss.map(|loss| format!("loss = {loss:.6}")));
         keys.extend((!event.source.is_empty()).then(|| format!("source = {}", quoted(&event.source))));
         format!("{{ {} }}", keys.join(", "))

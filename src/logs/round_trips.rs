@@ -137,12 +137,12 @@ impl PingLog {
             let time = ping.round_trip.filter(|time| *time > threshold)?;
             let cause = format!("reply after {}", short_duration(time));
             Some(LogEvent {
-                delay: Some(time - usual),
-                ..self.event(ReplayKind::Delay, ping.sent, interval, &cause)
+                latency: Some(time - usual),
+                ..self.event(ReplayKind::Latency, ping.sent, interval, &cause)
             })
         };
         times.retain(|time| *time <= threshold);
-        // An unusual delay may all be in one direction.
+        // An unusual latency may all be in one direction.
         let is_usual = |time: f64| time <= usual + usual.min(SLOW_SECONDS);
         let latency = |time: f64| if is_usual(time) { time / 2.0 } else { time - usual / 2.0 };
         (self.entries.iter().filter_map(event).collect(), times.into_iter().map(latency).collect())

@@ -177,7 +177,7 @@ fn a_log_without_measurements_is_refused() {
 fn losses_and_slow_replies_become_conditions() {
     for (lost, expected) in [
         (&[][..], "loss = 0.000499625312\nsingle_losses = 0"),
-        (&[], "kind = \"delay\", at = \"8m 20s\", for = \"1s\", delay = \"2.848s\""),
+        (&[], "kind = \"latency\", at = \"8m 20s\", for = \"1s\", latency = \"2.848s\""),
         (&[10, 20, 30, 31], "single_losses = 2"),
         (&[10, 11, 12], "kind = \"outage\", at = \"9s\", for = \"4s\""),
         (&[10, 11, 12, 50, 51], "kind = \"outage\", at = \"10s\", for = \"3s\""),

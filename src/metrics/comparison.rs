@@ -23,7 +23,7 @@ pub struct ScenarioMetrics<'a> {
 #[derive(Clone, Copy)]
 pub struct MetricDifference {
     /// The metric.
-    pub measure: &'static Metric,
+    pub metric: &'static Metric,
     /// Its value.
     pub value: Option<f64>,
     /// Its value in the reference.
@@ -176,7 +176,7 @@ impl MetricPair<'_> {
     fn difference(&self) -> MetricDifference {
         let [reference, value] = self.estimates.map(|estimate| estimate.map(|estimate| estimate.value));
         let unknown = |reason| MetricDifference {
-            measure: self.metric,
+            metric: self.metric,
             value,
             reference,
             difference: None,
@@ -311,8 +311,8 @@ impl MetricPair<'_> {
         let (comparison, evidence) = statistics::compare_rates(&reference, &other, self.are_paired)?;
         let method = match evidence {
             IntervalSource::Totals => IntervalMethod::Counts,
-            IntervalSource::Replications if self.are_paired => IntervalMethod::Paired,
-            IntervalSource::Replications => IntervalMethod::Unpaired,
+            IntervalSource::Runs if self.are_paired => IntervalMethod::Paired,
+            IntervalSource::Runs => IntervalMethod::Unpaired,
         };
         Some((comparison, method))
     }

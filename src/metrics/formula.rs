@@ -40,7 +40,7 @@ pub enum MetricFormula {
 pub enum CrashDuration {
     /// From the crash until these observers declare the node dead.
     Detection(DetectedBy),
-    /// From the first declaration until the last.
+    /// From the first observer that declares it dead until the last.
     Dissemination,
 }
 

@@ -4,14 +4,14 @@ use crate::engine::digest::Digest;
 use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::run_outcome::{Cause, CrashOutcome, Leadership, Outcome};
 use crate::engine::receive_queue::WaitTimes;
-use crate::engine::simulation::RunResult;
+use crate::engine::simulation::EngineOutput;
 use crate::units::time::Span;
 
 /// The results of one run.
 #[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
 pub struct RunRecord {
     /// The number of the run, starting at 0.
-    pub replication: u32,
+    pub number: u32,
     /// What observers believed, compared with the truth.
     pub outcome: Outcome,
     /// Messages sent, delivered and lost.
@@ -44,15 +44,15 @@ pub struct PossibleEvents {
 impl RunRecord {
     /// The record of a run with this measured time and number of nodes.
     pub fn new(
-        replication: u32,
-        outcome: RunResult,
+        number: u32,
+        outcome: EngineOutput,
         measured: Span,
         nodes: u32,
         possible: PossibleEvents,
     ) -> RunRecord {
-        let RunResult { outcome, traffic, digest, .. } = outcome;
+        let EngineOutput { outcome, traffic, digest, .. } = outcome;
         let (counted_s, nodes) = (measured.seconds(), f64::from(nodes));
-        RunRecord { replication, outcome, traffic, counted_s, nodes, possible, digest }
+        RunRecord { number, outcome, traffic, counted_s, nodes, possible, digest }
     }
 
     /// Crashes that were declared for the cluster.

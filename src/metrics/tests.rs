@@ -16,7 +16,7 @@ const SECOND: u128 = Span::SECOND.nanos() as u128;
 /// A run without events, in a scenario without faults.
 fn quiet_run() -> RunRecord {
     RunRecord {
-        replication: 0,
+        number: 0,
         outcome: Outcome::default(),
         traffic: MessageCounts::new(&["heartbeat"], 0),
         counted_s: 100.0,

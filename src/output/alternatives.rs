@@ -11,38 +11,38 @@ use crate::report::chart::NumberAxis;
 use crate::statistics::Estimate;
 use crate::units::numbers::{byte_rate, counted, how_often, short_duration, short_number, sort_by_number};
 
-/// The measures that are shown of each alternative.
-const MEASURES: [&str; 12] = [
+/// The metrics that are shown of each alternative.
+const MAIN_METRICS: [&str; 12] = [
     "detected",
     "undetected",
-    DETECTION.measure,
+    DETECTION.metric,
     "detection_s_p99",
     "detection_all_s_mean",
     "false_positives",
-    RATE.measure,
-    PER_RUN.measure,
+    RATE.metric,
+    PER_RUN.metric,
     "false_downtime_s",
     "stuck_down",
-    MESSAGES.measure,
-    BYTES.measure,
+    MESSAGES.metric,
+    BYTES.metric,
 ];
 
 /// The part of a summary that is shown. A sweep keeps it for thousands of cells.
-pub(super) struct MainMeasures {
+pub(super) struct MainMetrics {
     replications: u32,
-    estimates: [Option<Estimate>; MEASURES.len()],
+    estimates: [Option<Estimate>; MAIN_METRICS.len()],
 }
 
-impl MainMeasures {
-    pub(super) fn of(summary: &Summary) -> MainMeasures {
-        MainMeasures {
+impl MainMetrics {
+    pub(super) fn of(summary: &Summary) -> MainMetrics {
+        MainMetrics {
             replications: summary.replications,
-            estimates: MEASURES.map(|name| summary.estimate(name)),
+            estimates: MAIN_METRICS.map(|name| summary.estimate(name)),
         }
     }
 
     fn estimate(&self, name: &str) -> Option<Estimate> {
-        self.estimates[MEASURES.iter().position(|measure| *measure == name)?]
+        self.estimates[MAIN_METRICS.iter().position(|metric| *metric == name)?]
     }
 
     fn value(&self, name: &str) -> f64 {
@@ -56,7 +56,7 @@ pub(super) struct Alternative {
     pub(super) name: String,
     /// Its cells in the first columns of a table.
     pub(super) labels: Vec<String>,
-    pub(super) measures: MainMeasures,
+    pub(super) metrics: MainMetrics,
     /// Its network and faults in words.
     pub(super) conditions: String,
     /// The false positives per node and day according to theory.
@@ -72,32 +72,32 @@ pub(super) struct Alternatives<'a> {
     /// The headings above the labels.
     pub(super) columns: Vec<String>,
     pub(super) all: Vec<Alternative>,
-    /// Whether pairs of runs show a difference in a measure between two alternatives whose own intervals overlap.
+    /// Whether pairs of runs show a difference in a metric between two alternatives whose own intervals overlap.
     pub(super) pairs_differ: &'a dyn Fn([usize; 2], &str) -> bool,
 }
 
-/// A measure by which alternatives are compared. Lower values are better.
+/// A metric by which alternatives are compared. Lower values are better.
 #[derive(Clone, Copy)]
 pub(super) struct Criterion {
-    pub(super) measure: &'static str,
+    pub(super) metric: &'static str,
     pub(super) label: &'static str,
     /// Formats a value for a table.
     pub(super) format: fn(f64) -> String,
 }
 
 pub(super) const DETECTION: Criterion =
-    Criterion { measure: "detection_s_mean", label: "mean detection time", format: short_duration };
+    Criterion { metric: "detection_s_mean", label: "mean detection time", format: short_duration };
 const RATE: Criterion = Criterion {
-    measure: "false_positives_per_node_day",
+    metric: "false_positives_per_node_day",
     label: "false positives per node and day",
     format: short_number,
 };
 const PER_RUN: Criterion =
-    Criterion { measure: "false_positives_per_run", label: "false positives per run", format: short_number };
+    Criterion { metric: "false_positives_per_run", label: "false positives per run", format: short_number };
 pub(super) const MESSAGES: Criterion =
-    Criterion { measure: "messages_per_s", label: "messages per second", format: short_number };
+    Criterion { metric: "messages_per_s", label: "messages per second", format: short_number };
 pub(super) const BYTES: Criterion =
-    Criterion { measure: "bytes_per_s", label: "bytes per second", format: byte_rate };
+    Criterion { metric: "bytes_per_s", label: "bytes per second", format: byte_rate };
 
 /// The lowest or highest value of a criterion, and the alternatives that do not differ measurably from it.
 struct Extreme {
@@ -108,8 +108,8 @@ struct Extreme {
 impl Alternatives<'_> {
     /// How fast, how often wrong, at what cost.
     pub(super) fn answer(&self) -> String {
-        let warning = |measure: &str, text: &str| {
-            let affected = self.matching(|measures| measures.value(measure) > 0.0);
+        let warning = |metric: &str, text: &str| {
+            let affected = self.matching(|metrics| metrics.value(metric) > 0.0);
             (!affected.is_empty()).then(|| format!("{text} ({}).", self.names(&affected)))
         };
         let undetected = warning("undetected", "Some crashes are never detected");
@@ -126,14 +126,14 @@ impl Alternatives<'_> {
     }
 
     fn false_positive_sentence(&self) -> Option<String> {
-        let without = self.matching(|measures| measures.value("false_positives") == 0.0);
+        let without = self.matching(|metrics| metrics.value("false_positives") == 0.0);
         let criterion = self.false_positives();
         if without.len() == self.all.len() {
             Some("No false positives.".to_owned())
         } else if !without.is_empty()
-            || self.all.iter().any(|one| one.measures.estimate(criterion.measure).is_none())
+            || self.all.iter().any(|one| one.metrics.estimate(criterion.metric).is_none())
         {
-            let others = self.matching(|measures| measures.value("false_positives") > 0.0);
+            let others = self.matching(|metrics| metrics.value("false_positives") > 0.0);
             let fastest = self
                 .extremes(DETECTION, &without)
                 .filter(|_| self.is_choice && self.varies(DETECTION))
@@ -153,7 +153,7 @@ impl Alternatives<'_> {
                 worst.unwrap_or_default(),
                 fastest.unwrap_or_default()
             ))
-        } else if criterion.measure == RATE.measure {
+        } else if criterion.metric == RATE.metric {
             Some(format!("Per node, a false positive occurs {}.", self.range(criterion, how_often)?))
         } else {
             Some(format!(
@@ -165,7 +165,7 @@ impl Alternatives<'_> {
 
     /// The number of runs and the conditions.
     pub(super) fn setup(&self) -> String {
-        let runs = || self.all.iter().map(|one| one.measures.replications);
+        let runs = || self.all.iter().map(|one| one.metrics.replications);
         let [min, max] = [runs().min(), runs().max()].map(|runs| counted(runs.unwrap_or(0).into(), "run"));
         let conditions = match self.all.split_first() {
             Some((first, others)) if others.iter().all(|other| other.conditions == first.conditions) => {
@@ -182,20 +182,20 @@ impl Alternatives<'_> {
 
     /// The rate of false positives, or their number if a fault that happens only once gives no rate.
     pub(super) fn false_positives(&self) -> Criterion {
-        if self.all.iter().any(|one| one.measures.estimate(RATE.measure).is_some()) { RATE } else { PER_RUN }
+        if self.all.iter().any(|one| one.metrics.estimate(RATE.metric).is_some()) { RATE } else { PER_RUN }
     }
 
     /// The estimate of an alternative, if it has a finite one.
     pub(super) fn estimate(&self, index: usize, criterion: Criterion) -> Option<Estimate> {
-        self.all[index].measures.estimate(criterion.measure).filter(|estimate| estimate.value.is_finite())
+        self.all[index].metrics.estimate(criterion.metric).filter(|estimate| estimate.value.is_finite())
     }
 
     pub(super) fn indices(&self) -> Vec<usize> {
         (0..self.all.len()).collect()
     }
 
-    fn matching(&self, matches: impl Fn(&MainMeasures) -> bool) -> Vec<usize> {
-        (0..self.all.len()).filter(|index| matches(&self.all[*index].measures)).collect()
+    fn matching(&self, matches: impl Fn(&MainMetrics) -> bool) -> Vec<usize> {
+        (0..self.all.len()).filter(|index| matches(&self.all[*index].metrics)).collect()
     }
 
     /// The names of a few alternatives, or the number of many.
@@ -221,7 +221,7 @@ impl Alternatives<'_> {
                     .zip(other.interval)
                     .is_some_and(|(one, other)| one.high < other.low || other.high < one.low);
                 !(differ(estimate.value, other.value)
-                    && (are_apart || (self.pairs_differ)([index, *other_index], criterion.measure)))
+                    && (are_apart || (self.pairs_differ)([index, *other_index], criterion.metric)))
             };
             Extreme {
                 value: estimate.value,
@@ -248,7 +248,7 @@ impl Alternatives<'_> {
                 count
                     if 2 * count > self.all.len()
                         && members.iter().all(|index| {
-                            !differ(value, self.all[*index].measures.value(criterion.measure))
+                            !differ(value, self.all[*index].metrics.value(criterion.metric))
                         }) =>
                 {
                     format!("about {} ({})", format(value), self.names(&members))
@@ -256,7 +256,7 @@ impl Alternatives<'_> {
                 _ => format(value),
             }))
         } else if differ(low.value, high.value) {
-            let has_intervals = self.all.iter().all(|one| one.measures.replications > 1);
+            let has_intervals = self.all.iter().all(|one| one.metrics.replications > 1);
             format!(
                 "{} ({})",
                 range_text(values),
@@ -271,9 +271,9 @@ impl Alternatives<'_> {
     pub(super) fn finding(&self, criterion: Criterion) -> Option<String> {
         let [low, high] = self.extremes(criterion, &self.indices()).filter(|_| self.varies(criterion))?;
         let (first, rest) = criterion.label.split_at(1);
-        let without = self.matching(|measures| measures.value("false_positives") == 0.0);
+        let without = self.matching(|metrics| metrics.value("false_positives") == 0.0);
         Some(match low.value {
-            0.0 if criterion.measure == self.false_positives().measure => {
+            0.0 if criterion.metric == self.false_positives().metric => {
                 format!("No false positive was seen with {}", self.names(&without))
             }
             0.0 => format!("{}{rest}: from zero to {}", first.to_uppercase(), (criterion.format)(high.value)),
@@ -287,7 +287,7 @@ impl Alternatives<'_> {
 
     /// The axis of a criterion. It is logarithmic if the values span a wide range.
     pub(super) fn axis(&self, criterion: Criterion) -> NumberAxis {
-        let axis = if criterion.measure == DETECTION.measure {
+        let axis = if criterion.metric == DETECTION.metric {
             time_axis(criterion.label)
         } else {
             number_axis(criterion.label)
@@ -300,7 +300,7 @@ impl Alternatives<'_> {
     /// The alternatives that no other beats in both detection time and false positives, the fastest first.
     pub(super) fn best_trade_offs(&self) -> Vec<usize> {
         let criteria = [DETECTION, self.false_positives()];
-        let point = |index: usize| match self.all[index].measures.value("stuck_down") {
+        let point = |index: usize| match self.all[index].metrics.value("stuck_down") {
             0.0 => criteria
                 .map(|criterion| self.estimate(index, criterion).map_or(f64::NAN, |estimate| estimate.value)),
             _ => [f64::NAN; 2],

@@ -20,13 +20,13 @@ use crate::units::time::Time;
 
 /// A scenario that is compared, with its results.
 pub struct ComparedScenario {
-    /// Its measures over all runs.
+    /// Its metrics over all runs.
     pub summary: Summary,
     /// The network and the faults in words.
     conditions: String,
     /// What its logs contain.
     notes: Vec<Block>,
-    /// What each run contributes to the measures.
+    /// What each run contributes to the metrics.
     parts: RunContributions,
     /// The crashes of each run.
     crashes: Vec<Vec<(NodeId, Time)>>,
@@ -38,7 +38,7 @@ pub enum UnpairedReason {
     /// They used different random numbers.
     Seeds,
     /// They have different numbers of runs.
-    Replications,
+    Runs,
     /// Different nodes crashed, or at different times.
     Crashes,
 }
@@ -47,7 +47,7 @@ impl fmt::Display for UnpairedReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             UnpairedReason::Seeds => "the seeds differ",
-            UnpairedReason::Replications => "the numbers of runs differ",
+            UnpairedReason::Runs => "the numbers of runs differ",
             UnpairedReason::Crashes => "the crashes differ",
         })
     }
@@ -97,13 +97,13 @@ impl ComparedScenario {
         if self.summary.seed != reference.summary.seed {
             Some(UnpairedReason::Seeds)
         } else if self.summary.replications != reference.summary.replications {
-            Some(UnpairedReason::Replications)
+            Some(UnpairedReason::Runs)
         } else {
             (self.crashes != reference.crashes).then_some(UnpairedReason::Crashes)
         }
     }
 
-    /// The difference of each measure from that of `reference`.
+    /// The difference of each metric from that of `reference`.
     pub fn differences(&self, reference: &ComparedScenario) -> Vec<MetricDifference> {
         metrics::metric_differences(
             reference.metrics(),

@@ -18,9 +18,9 @@ pub struct ExpectationResult {
 
 /// Checks an expectation against the results.
 pub fn check_expectation(expectation: &Expectation, summary: &Summary) -> ExpectationResult {
-    let estimate = metrics::find_estimate(&summary.estimates, expectation.measure);
-    let (Some(estimate), Some(metric)) = (estimate, metrics::find_metric(expectation.measure)) else {
-        let is_rate = metrics::find_metric(expectation.measure).is_some_and(|metric| {
+    let estimate = metrics::find_estimate(&summary.estimates, expectation.metric);
+    let (Some(estimate), Some(metric)) = (estimate, metrics::find_metric(expectation.metric)) else {
+        let is_rate = metrics::find_metric(expectation.metric).is_some_and(|metric| {
             matches!(metric.formula, MetricFormula::Rate(_) | MetricFormula::Recurrence(_))
         });
         let reason = if is_rate && summary.estimate("query_accuracy").is_some() {
@@ -46,7 +46,7 @@ struct ExpectationCheck<'a> {
     expectation: &'a Expectation,
     estimate: Estimate,
     metric: &'a Metric,
-    /// Formats values of the measure.
+    /// Formats values of the metric.
     format: fn(f64) -> String,
     summary: &'a Summary,
 }
@@ -174,7 +174,7 @@ impl ExpectationCheck<'_> {
 }
 
 fn expectation_text(expectation: &Expectation, format: fn(f64) -> String) -> String {
-    let mut text = expectation.measure.to_owned();
+    let mut text = expectation.metric.to_owned();
     if let Some(bound) = expectation.below {
         text.push_str(&format!(" below {}", format(bound.as_number())));
     }

@@ -13,7 +13,7 @@ use crate::report::{Block, Report, ReportTable};
 use crate::scenario::Scenario;
 use crate::statistics::special::student_quantile;
 use crate::statistics::{self, Estimate, Interval};
-use crate::theory::{ClaimTopic, Measure, PredictedValue, TheoryClaim, ValueUnit, theory_claims};
+use crate::theory::{ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit, theory_claims};
 use crate::units::numbers::{counted, format_number, format_seconds};
 
 /// The claims of theory about a scenario and, if it was simulated, the measured values.
@@ -28,7 +28,7 @@ struct SimulatedValue {
     value: Option<f64>,
     /// At 95 % confidence.
     interval: Option<Interval>,
-    verdict: Agreement,
+    agreement: Agreement,
 }
 
 /// Whether the runs agree with a claim.
@@ -71,11 +71,11 @@ impl<'a> Explanation<'a> {
     }
 
     /// The number of claims that the runs agree with, and the descriptions of those that they disagree with.
-    pub fn verdicts(&self) -> (usize, Vec<&str>) {
+    pub fn agreements(&self) -> (usize, Vec<&str>) {
         let with = |wanted: Agreement| {
             let claims = self.claims.iter();
             claims.filter(move |(_, simulated)| {
-                simulated.as_ref().is_some_and(|simulated| simulated.verdict == wanted)
+                simulated.as_ref().is_some_and(|simulated| simulated.agreement == wanted)
             })
         };
         (
@@ -129,7 +129,7 @@ impl<'a> Explanation<'a> {
     }
 
     fn conclusion(&self) -> String {
-        let (agreed, disagreeing) = self.verdicts();
+        let (agreed, disagreeing) = self.agreements();
         let agreed = counted(agreed as f64, "claim");
         match (self.simulated, disagreeing.is_empty()) {
             (false, _) => "Add --run to compare theory with the simulation.".to_owned(),
@@ -155,24 +155,26 @@ impl<'a> Explanation<'a> {
 impl SimulatedValue {
     fn of(claim: &TheoryClaim, summary: &Summary, records: &[RunRecord]) -> SimulatedValue {
         let cannot = |why: &str| Agreement::CannotTell(why.to_owned());
-        let without_value = |verdict| SimulatedValue { value: None, interval: None, verdict };
+        let without_value = |agreement| SimulatedValue { value: None, interval: None, agreement };
         let detection_times =
             |class| records.iter().flat_map(move |run| CrashDuration::Detection(class).seconds(run));
-        let extreme = match claim.measure {
+        let extreme = match claim.observable {
             None => return without_value(cannot("")),
-            Some(Measure::Metric(name)) => return SimulatedValue::from_metric(claim, name, summary, records),
-            Some(Measure::ShortestDetection(class)) => detection_times(class).reduce(f64::min),
-            Some(Measure::LongestDetection(class)) => detection_times(class).reduce(f64::max),
+            Some(Observable::Metric(name)) => {
+                return SimulatedValue::from_metric(claim, name, summary, records);
+            }
+            Some(Observable::ShortestDetection(class)) => detection_times(class).reduce(f64::min),
+            Some(Observable::LongestDetection(class)) => detection_times(class).reduce(f64::max),
         };
         let Some(value) = extreme else { return without_value(cannot("no crash was detected")) };
-        let verdict = match claim.value {
+        let agreement = match claim.value {
             PredictedValue::Unknown(_) => cannot(""),
             _ => agreement_of(claim, Interval { low: value, high: value }),
         };
-        SimulatedValue { value: Some(value), interval: None, verdict }
+        SimulatedValue { value: Some(value), interval: None, agreement }
     }
 
-    /// Compares a claim with a measure of the summary.
+    /// Compares a claim with a metric of the summary.
     fn from_metric(
         claim: &TheoryClaim,
         name: &str,
@@ -181,9 +183,13 @@ impl SimulatedValue {
     ) -> SimulatedValue {
         let cannot = |why: &str| Agreement::CannotTell(why.to_owned());
         let Some(Estimate { value, interval }) = metrics::find_estimate(&summary.estimates, name) else {
-            return SimulatedValue { value: None, interval: None, verdict: cannot("no such event was seen") };
+            return SimulatedValue {
+                value: None,
+                interval: None,
+                agreement: cannot("no such event was seen"),
+            };
         };
-        let simulated = |verdict| SimulatedValue { value: Some(value), interval, verdict };
+        let simulated = |agreement| SimulatedValue { value: Some(value), interval, agreement };
         if claim.value.number().is_none() {
             return simulated(cannot(""));
         }
@@ -199,13 +205,13 @@ impl SimulatedValue {
             return simulated(cannot("there are too few events for an interval"));
         };
         let theory = claim.value.number().unwrap_or_default();
-        let verdict = match agreement_of(claim, wide) {
+        let agreement = match agreement_of(claim, wide) {
             Agreement::Agrees if is_inconclusive(name, value, theory, wide, records) => {
                 cannot("there were too few events")
             }
-            verdict => verdict,
+            agreement => agreement,
         };
-        simulated(verdict)
+        simulated(agreement)
     }
 }
 
@@ -250,7 +256,7 @@ fn wide_interval(metric: &Metric, interval: Option<Interval>, records: &[RunReco
     Some(Interval { low: middle - half, high: middle + half })
 }
 
-/// The number of events in each run and their exposure, if the measure counts rare events.
+/// The number of events in each run and their exposure, if the metric counts rare events.
 fn event_counts(formula: MetricFormula, records: &[RunRecord]) -> Option<Vec<(u64, f64)>> {
     match formula {
         MetricFormula::RareCount(count) => Some(records.iter().map(|run| (count(run), 1.0)).collect()),
@@ -284,14 +290,14 @@ fn claim_row(claim: &TheoryClaim, simulated: Option<&SimulatedValue>) -> Vec<Str
         PredictedValue::Unknown(_) => "unknown".to_owned(),
     };
     let mut row = vec![format!("  {}", claim.description), theory];
-    if let Some(SimulatedValue { value, verdict, .. }) = simulated {
-        let verdict = match verdict {
+    if let Some(SimulatedValue { value, agreement, .. }) = simulated {
+        let agreement = match agreement {
             Agreement::Agrees => "agrees",
             Agreement::Disagrees => "DISAGREES",
             Agreement::CannotTell(why) if why.is_empty() || claim.value.number().is_none() => "",
             Agreement::CannotTell(_) => "cannot tell",
         };
-        row.extend([value.map(format).unwrap_or_default(), verdict.to_owned()]);
+        row.extend([value.map(format).unwrap_or_default(), agreement.to_owned()]);
     }
     row
 }
@@ -304,7 +310,7 @@ fn derivation(claim: &TheoryClaim, simulated: Option<&SimulatedValue>) -> String
         _ => format!("{} = {}", claim.formula, claim.numbers),
     };
     match simulated {
-        Some(SimulatedValue { verdict: Agreement::CannotTell(why), .. }) if !why.is_empty() => {
+        Some(SimulatedValue { agreement: Agreement::CannotTell(why), .. }) if !why.is_empty() => {
             format!("{formula}; cannot tell: {why}")
         }
         Some(&SimulatedValue { value: Some(value), interval: interval @ Some(_), .. })
@@ -349,14 +355,14 @@ struct ClaimJson<'a> {
     unit: &'a str,
     /// Why the value is not known.
     reason: &'a str,
-    measure: Option<&'a str>,
+    metric: Option<&'a str>,
     #[serde(serialize_with = "serialize_precisely")]
     simulated: Option<f64>,
     #[serde(serialize_with = "serialize_precisely")]
     low: Option<f64>,
     #[serde(serialize_with = "serialize_precisely")]
     high: Option<f64>,
-    verdict: Option<&'a str>,
+    agreement: Option<&'a str>,
     /// Why the runs cannot decide it.
     note: &'a str,
 }
@@ -369,7 +375,7 @@ impl<'a> ClaimJson<'a> {
             PredictedValue::AtMost(_) => ("at most", ""),
             PredictedValue::Unknown(why) => ("not known", why.as_str()),
         };
-        let (verdict, note) = match simulated.map(|simulated| &simulated.verdict) {
+        let (agreement, note) = match simulated.map(|simulated| &simulated.agreement) {
             None => (None, ""),
             Some(Agreement::Agrees) => (Some("agrees"), ""),
             Some(Agreement::Disagrees) => (Some("disagrees"), ""),
@@ -389,15 +395,15 @@ impl<'a> ClaimJson<'a> {
                 ValueUnit::Share => "share",
             },
             reason,
-            measure: claim.measure.map(|measure| match measure {
-                Measure::Metric(name) => name,
-                Measure::ShortestDetection(_) => "the shortest detection",
-                Measure::LongestDetection(_) => "the longest detection",
+            metric: claim.observable.map(|observable| match observable {
+                Observable::Metric(name) => name,
+                Observable::ShortestDetection(_) => "the shortest detection",
+                Observable::LongestDetection(_) => "the longest detection",
             }),
             simulated: simulated.and_then(|simulated| simulated.value),
             low: interval.map(|interval| interval.low),
             high: interval.map(|interval| interval.high),
-            verdict,
+            agreement,
             note,
         }
     }

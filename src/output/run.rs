@@ -6,7 +6,7 @@ mod charts;
 mod distribution;
 mod facts;
 pub(super) mod files;
-mod measures;
+mod metrics;
 #[cfg(test)]
 mod tests;
 
@@ -21,7 +21,7 @@ use crate::scenario::Scenario;
 use crate::statistics::Estimate;
 use answer::Question;
 
-/// The causes of wrong opinions in words, and the measures that count them.
+/// The causes of wrong opinions in words, and the metrics that count them.
 pub(super) const WRONG_OPINION_CAUSES: [(&str, &str); Cause::ALL.len()] = [
     ("reports of others", "wrong_opinions_relay"),
     ("partitions", "wrong_opinions_partition"),
@@ -104,13 +104,13 @@ impl RunReport<'_> {
             author_notes(self.scenario, self.experiment),
             Section::new("More charts", charts.into_iter().flatten().filter(is_new).map(Block::Chart)),
             Section::new("One run", timeline.into_iter().flat_map(Timeline::blocks)),
-            Section::new("Measures of all runs together", [Block::Table(self.measures())]),
+            Section::new("Metrics of all runs together", [Block::Table(self.metrics())]),
             Section::new("Theory and simulation", theory.blocks()),
             all_values(self.scenario),
         ]
     }
 
-    /// The value of a measure; zero if there is nothing to measure.
+    /// The value of a metric; zero if there is nothing to measure.
     fn value(&self, name: &str) -> f64 {
         self.summary.value(name)
     }

@@ -10,7 +10,7 @@ use crate::statistics::{Estimate, Interval};
 use crate::theory::wrong_opinions_per_pair_day;
 use crate::units::numbers::precise_number;
 
-/// The estimates of all measures of a scenario.
+/// The estimates of all metrics of a scenario.
 pub struct Summary {
     /// The name of the scenario.
     pub name: String,
@@ -27,12 +27,12 @@ pub struct Summary {
 }
 
 impl Summary {
-    /// The estimate of a measure, named as its column. `None` if there is nothing to measure.
+    /// The estimate of a metric, named as its column. `None` if there is nothing to measure.
     pub fn estimate(&self, name: &str) -> Option<Estimate> {
         find_estimate(&self.estimates, name)
     }
 
-    /// The value of a measure; zero if there is nothing to measure.
+    /// The value of a metric; zero if there is nothing to measure.
     pub fn value(&self, name: &str) -> f64 {
         self.estimate(name).map_or(0.0, |estimate| estimate.value)
     }
@@ -91,7 +91,7 @@ impl Summary {
 
 /// The names of the columns of `runs.csv`.
 fn run_columns() -> Vec<String> {
-    let mut columns = vec!["scenario".to_owned(), "seed".to_owned(), "replication".to_owned()];
+    let mut columns = vec!["scenario".to_owned(), "seed".to_owned(), "run".to_owned()];
     columns.extend(METRICS.iter().map(|metric| metric.name.to_owned()));
     columns.push("digest".to_owned());
     columns
@@ -99,7 +99,7 @@ fn run_columns() -> Vec<String> {
 
 /// The row of one run in `runs.csv`.
 fn run_cells(scenario: &Scenario, record: &RunRecord) -> Vec<String> {
-    let mut cells = vec![scenario.name.clone(), scenario.seed.to_string(), record.replication.to_string()];
+    let mut cells = vec![scenario.name.clone(), scenario.seed.to_string(), record.number.to_string()];
     cells.extend(summarise(std::slice::from_ref(record)).into_iter().map(value_cell));
     cells.push(record.digest.to_string());
     cells
@@ -137,7 +137,7 @@ const CONDITIONAL_COLUMNS: [(&str, &str); 5] = [
     ("split_brain_s", "split_brain_s"),
 ];
 
-/// Chooses the columns of a CSV table of measures. It must see all rows first, because it omits empty columns.
+/// Chooses the columns of a CSV table of metrics. It must see all rows first, because it omits empty columns.
 pub struct CsvColumns {
     names: Vec<String>,
     is_wanted: Vec<bool>,
@@ -145,7 +145,7 @@ pub struct CsvColumns {
 }
 
 impl CsvColumns {
-    /// Chooses all of these columns, or only the main measures and the columns that name a row.
+    /// Chooses all of these columns, or only the main metrics and the columns that name a row.
     pub fn new(names: Vec<String>, all_columns: bool) -> CsvColumns {
         let of_summary = Summary::columns();
         let is_wanted = |name: &String| {

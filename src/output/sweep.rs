@@ -16,7 +16,7 @@ pub struct CellRow {
     pub cell: u32,
     /// The values of the swept keys.
     pub labels: Vec<String>,
-    /// The estimates of all measures.
+    /// The estimates of all metrics.
     pub summary: Summary,
     /// The network and the faults in words.
     conditions: String,

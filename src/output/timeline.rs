@@ -33,7 +33,7 @@ const MAX_BYTES_TO_REPEAT: f64 = 2e9;
 /// What happened to some nodes in one run.
 pub struct Timeline<'a> {
     scenario: &'a Scenario,
-    replication: u32,
+    run: u32,
     nodes: Vec<NodeId>,
     histories: NodeHistories,
     /// The end of the recorded events, in seconds.
@@ -56,9 +56,9 @@ impl<'a> Timeline<'a> {
         let chosen = records
             .iter()
             .min_by_key(|run| (run.outcome.wrong_opinions_total() == 0, run.outcome.crashes.is_empty()));
-        let replication = chosen.map_or(0, |run| run.replication);
-        let simulate = |filter| runner.simulate(replication, filter, control).ok_or(RunnerError::Interrupted);
-        let nodes = shown_nodes::choose(scenario, replication, &simulate(None)?.outcome);
+        let run = chosen.map_or(0, |run| run.number);
+        let simulate = |filter| runner.simulate(run, filter, control).ok_or(RunnerError::Interrupted);
+        let nodes = shown_nodes::choose(scenario, run, &simulate(None)?.outcome);
         let log = simulate(Some(shown_nodes::event_filter(&nodes)))?.event_log;
         let end = log
             .events
@@ -67,7 +67,7 @@ impl<'a> Timeline<'a> {
             .map_or(Time::ZERO + scenario.duration, |last| last.at);
         let histories =
             NodeHistories::of(scenario, &log, &nodes.iter().copied().collect(), (Time::ZERO, end));
-        Ok(Some(Timeline { scenario, replication, nodes, histories, end: end.since_start().seconds() }))
+        Ok(Some(Timeline { scenario, run, nodes, histories, end: end.since_start().seconds() }))
     }
 
     /// The chart of the whole run, with a note. There is none if nothing happened.
@@ -92,8 +92,8 @@ impl<'a> Timeline<'a> {
         let partition = self.first_fault().map_or([0.0, self.end], TimeRange::seconds);
         let mut subjects: BTreeMap<BTreeSet<String>, Vec<String>> = BTreeMap::new();
         for node in &self.nodes {
-            let declarations = self.opinions(*node, partition).filter(|opinion| opinion.dead);
-            let observers: BTreeSet<String> = declarations.map(|opinion| opinion.observer).collect();
+            let verdicts = self.opinions(*node, partition).filter(|opinion| opinion.dead);
+            let observers: BTreeSet<String> = verdicts.map(|opinion| opinion.observer).collect();
             if !observers.is_empty() {
                 subjects.entry(observers).or_default().push(self.scenario.node_name(*node));
             }
@@ -185,7 +185,7 @@ impl<'a> Timeline<'a> {
             until = states.chain(opinions).fold(until, f64::min);
         }
         let since = if origin > 0.0 { " since the fault" } else { "" };
-        let mut label = format!("time{since} in run {}", self.replication);
+        let mut label = format!("time{since} in run {}", self.run);
         let all = self.scenario.cluster().nodes();
         if lanes.len() < all as usize {
             label += &format!(" ({} of {} nodes)", lanes.len(), format_number(all.into()));
@@ -229,20 +229,18 @@ impl<'a> Timeline<'a> {
 
     /// What observers think of a node. Where a protocol decides, the opinion of one observer is only a suspicion.
     fn opinions(&self, node: NodeId, [start, end]: [f64; 2]) -> impl Iterator<Item = OpinionPeriod> {
-        let NodeHistories { problems, opinions, declarations, .. } = &self.histories;
+        let NodeHistories { problems, opinions, verdicts, .. } = &self.histories;
         let each_decides = self.scenario.topology_properties().authority == Authority::FirstObserver;
         let crashes = problems
             .iter()
             .filter(|fault| fault.value.node == node && fault.value.condition == NodeCondition::Crashed);
         let crashes: Vec<[f64; 2]> = crashes.map(TimeRange::seconds).collect();
-        let declarations = declarations
-            .iter()
-            .filter(move |_| !each_decides)
-            .map(|range| (range.value, range.seconds(), true));
+        let verdicts =
+            verdicts.iter().filter(move |_| !each_decides).map(|range| (range.value, range.seconds(), true));
         let opinions = opinions.iter().map(move |range| {
             (range.value.pair, range.seconds(), each_decides && range.value.opinion == Opinion::Dead)
         });
-        let shown = declarations
+        let shown = verdicts
             .chain(opinions)
             .filter(move |(pair, [from, until], _)| pair.subject == node && *from < end && *until > start);
         shown.map(move |(pair, [from, until], dead)| {

@@ -19,7 +19,7 @@ pub struct Trace<'a> {
     /// The scenario.
     pub scenario: &'a Scenario,
     /// The number of the run.
-    pub replication: u32,
+    pub run: u32,
     /// The start and the end of the traced time.
     pub window: (Time, Time),
     /// The traced nodes as given by the user; `None` for all nodes.
@@ -34,7 +34,7 @@ pub struct Trace<'a> {
 struct Metadata<'a> {
     scenario: &'a str,
     seed: u64,
-    replication: u32,
+    run: u32,
     engine: u32,
     from_s: Time,
     until_s: Time,
@@ -57,7 +57,7 @@ impl Trace<'_> {
         Metadata {
             scenario: &self.scenario.name,
             seed: self.scenario.seed,
-            replication: self.replication,
+            run: self.run,
             engine: ENGINE_REVISION,
             from_s: self.window.0,
             until_s: self.complete_until(),

@@ -91,7 +91,7 @@ fn answer(tuning: &Tuning) -> String {
     let fast = format!(
         "detect a crash within {} ({})",
         format_seconds(detection.limit.seconds()),
-        detection.measure()
+        detection.label()
     );
     let safe = match goals.false_positives {
         Some(goal) => {
@@ -135,7 +135,7 @@ fn rate_text(tuning: &Tuning, rate: f64) -> String {
 
 /// The names of [`figures`].
 fn figure_names(tuning: &Tuning) -> [String; 5] {
-    let detection = format!("detection time ({})", goals_of(tuning).0.measure());
+    let detection = format!("detection time ({})", goals_of(tuning).0.label());
     ["interval", "timeout", &detection, "false positives", "messages"].map(str::to_owned)
 }
 

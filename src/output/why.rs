@@ -30,7 +30,7 @@ pub struct Incident<'a> {
     /// The scenario in which it happened.
     pub scenario: &'a Scenario,
     /// The number of the run.
-    pub replication: u32,
+    pub run: u32,
     /// Its number among the wrong opinions or crashes of the run, from 1.
     pub number: usize,
     /// The wrong opinion or the crash itself.
@@ -209,7 +209,7 @@ impl<'a> Incident<'a> {
         let name = &self.scenario.name;
         match self.scenario.replications {
             1 => name.clone(),
-            _ => format!("{name}, replication {}", self.replication),
+            _ => format!("{name}, run {}", self.run),
         }
     }
 }

@@ -119,7 +119,7 @@ struct Cell<'a> {
 }
 
 /// Columns that hold text even if it looks like a number.
-const TEXT_COLUMNS: [&str; 6] = ["scenario", "digest", "reference", "measure", "method", "note"];
+const TEXT_COLUMNS: [&str; 6] = ["scenario", "digest", "reference", "metric", "method", "note"];
 
 impl Serialize for Cell<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {

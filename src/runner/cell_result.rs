@@ -27,12 +27,12 @@ impl CellResult {
         let kinds = plan.message_kinds(plan.group_of(cell));
         let (mut records, mut wanted) = (Vec::new(), scenario.replications);
         loop {
-            for replication in records.len() as u32..wanted {
-                let run = plan.run_id(cell, replication);
-                if !journal.contains(run) {
+            for run in records.len() as u32..wanted {
+                let id = plan.run_id(cell, run);
+                if !journal.contains(id) {
                     return Ok(CellResult { scenario, records, needs_more_runs: true });
                 }
-                let mut record = journal.record(run, kinds)?;
+                let mut record = journal.record(id, kinds)?;
                 record.drop_details();
                 records.push(record);
             }

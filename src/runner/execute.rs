@@ -24,7 +24,7 @@ pub struct Runner<'a> {
     pub threads: usize,
     /// Whether to simulate the first run of all groups, then the second, and so on. So all cells have results if the
     /// execution is stopped early.
-    pub by_replication: bool,
+    pub by_run: bool,
 }
 
 /// Uses the details of each run, which are not kept in memory.
@@ -76,8 +76,8 @@ impl Runner<'_> {
             if units.is_empty() {
                 return Ok(());
             }
-            if self.by_replication {
-                units.sort_by_key(|unit| unit.replication);
+            if self.by_run {
+                units.sort_by_key(|unit| unit.run);
             }
             let work = units.iter().map(|unit| self.work(unit.group)).sum();
             control.planned_work.fetch_add(work, Ordering::Relaxed);
@@ -111,11 +111,9 @@ impl Runner<'_> {
     pub fn missing_units(&self, group: u32, journal: &mut Journal) -> Result<Vec<WorkUnit>, RunnerError> {
         let plan = self.plan;
         let missing = |replications: u32, journal: &Journal| -> Vec<WorkUnit> {
-            let units = (0..replications).map(|replication| WorkUnit { group, replication });
+            let units = (0..replications).map(|run| WorkUnit { group, run });
             let is_finished = |unit: &WorkUnit| {
-                plan.cells_in_group(group)
-                    .iter()
-                    .all(|cell| journal.contains(plan.run_id(*cell, unit.replication)))
+                plan.cells_in_group(group).iter().all(|cell| journal.contains(plan.run_id(*cell, unit.run)))
             };
             let is_ours = |unit: &WorkUnit| {
                 plan.shard_of(*unit, self.shard.count, self.precision.is_some()) == self.shard
@@ -187,7 +185,7 @@ impl Runner<'_> {
         }
         let scenarios: Vec<&Scenario> = current_group.iter().flat_map(|(_, scenarios)| scenarios).collect();
         let control = RunControl { work: self.work(unit.group), ..control.clone() };
-        let records = run_together(&scenarios, self.plan.counts_by_second(), unit.replication, &control);
+        let records = run_together(&scenarios, self.plan.counts_by_second(), unit.run, &control);
         records.ok_or(RunnerError::Interrupted)
     }
 }
@@ -196,16 +194,16 @@ impl SharedState<'_, '_> {
     /// Stores the runs of a unit.
     fn store(&mut self, unit: WorkUnit, records: Vec<RunRecord>) -> Result<(), RunnerError> {
         for (cell, mut record) in self.plan.cells_in_group(unit.group).iter().zip(records) {
-            let run = self.plan.run_id(*cell, unit.replication);
+            let id = self.plan.run_id(*cell, unit.run);
             if self.sinks.is_empty() {
                 record.drop_details();
             }
             let is_needed = self.sinks.is_empty() || self.journal.is_on_disk();
-            if is_needed && !self.journal.contains(run) {
-                self.journal.add(run, &record)?;
+            if is_needed && !self.journal.contains(id) {
+                self.journal.add(id, &record)?;
             }
             if !self.sinks.is_empty() {
-                self.early.insert(unit.replication, record);
+                self.early.insert(unit.run, record);
             }
         }
         self.deliver()
@@ -214,17 +212,17 @@ impl SharedState<'_, '_> {
     /// Passes all runs to the sinks that are next in order.
     fn deliver(&mut self) -> Result<(), RunnerError> {
         while !self.sinks.is_empty() {
-            let run = self.plan.run_id(0, self.delivered);
+            let id = self.plan.run_id(0, self.delivered);
             let mut record = match self.early.remove(&self.delivered) {
                 Some(record) => record,
-                None if self.journal.contains(run) => self.journal.record(run, self.plan.message_kinds(0))?,
+                None if self.journal.contains(id) => self.journal.record(id, self.plan.message_kinds(0))?,
                 None => break,
             };
             self.sinks.iter_mut().try_for_each(|sink| sink.add(&record))?;
             if !self.journal.is_on_disk() {
                 // Only files keep the details.
                 record.drop_details();
-                self.journal.add(run, &record)?;
+                self.journal.add(id, &record)?;
             }
             self.delivered += 1;
         }

@@ -25,8 +25,8 @@ const MAGIC: &str = "hbsim records, format ";
 pub struct RunId {
     /// The number of the combination of settings, from 0.
     pub combination: u32,
-    /// The number of the replication, from 0.
-    pub replication: u32,
+    /// The number of the run, from 0.
+    pub run: u32,
 }
 
 /// The finished runs of an experiment, in a file or in memory. Only the positions of the runs are kept in memory.
@@ -131,8 +131,8 @@ impl Journal {
         let mut end = line.len() as u64 + block_length(&content);
         let mut runs = BTreeMap::new();
         while let Some((content, _)) = read_block(&mut reader, seed).map_err(failed)? {
-            let Ok((run, _)) = postcard::take_from_bytes::<RunId>(&content) else { break };
-            runs.insert(run, end);
+            let Ok((id, _)) = postcard::take_from_bytes::<RunId>(&content) else { break };
+            runs.insert(id, end);
             end += block_length(&content);
         }
         drop(reader);
@@ -157,8 +157,8 @@ impl Journal {
     }
 
     /// Whether a run is finished.
-    pub fn contains(&self, run: RunId) -> bool {
-        self.runs.contains_key(&run)
+    pub fn contains(&self, id: RunId) -> bool {
+        self.runs.contains_key(&id)
     }
 
     /// The number of bytes at the end of the file that were incomplete or damaged when it was opened.
@@ -167,33 +167,33 @@ impl Journal {
     }
 
     /// Adds a finished run.
-    pub fn add(&mut self, run: RunId, record: &RunRecord) -> Result<(), RunnerError> {
+    pub fn add(&mut self, id: RunId, record: &RunRecord) -> Result<(), RunnerError> {
         let content =
-            postcard::to_stdvec(&(run, record)).map_err(|error| io::Error::other(error.to_string()))?;
-        self.add_content(run, &content)
+            postcard::to_stdvec(&(id, record)).map_err(|error| io::Error::other(error.to_string()))?;
+        self.add_content(id, &content)
     }
 
-    fn add_content(&mut self, run: RunId, content: &[u8]) -> Result<(), RunnerError> {
+    fn add_content(&mut self, id: RunId, content: &[u8]) -> Result<(), RunnerError> {
         let block = encode_block(content, self.seed).0;
         let written =
             self.storage.seek(SeekFrom::Start(self.end)).and_then(|_| self.storage.write_all(&block));
         written.map_err(|error| self.error("write", &error))?;
-        self.runs.insert(run, self.end);
+        self.runs.insert(id, self.end);
         self.end += block.len() as u64;
         Ok(())
     }
 
     /// Reads the record of a run. `kinds` are the message kinds of its topology, which are not stored.
-    pub fn record(&mut self, run: RunId, kinds: &'static [&'static str]) -> Result<RunRecord, RunnerError> {
-        let content = self.content(run)?;
+    pub fn record(&mut self, id: RunId, kinds: &'static [&'static str]) -> Result<RunRecord, RunnerError> {
+        let content = self.content(id)?;
         let (_, mut record): (RunId, RunRecord) =
             postcard::from_bytes(&content).map_err(|_| self.error("read", &damaged()))?;
         record.traffic.kinds = kinds;
         Ok(record)
     }
 
-    fn content(&mut self, run: RunId) -> Result<Vec<u8>, RunnerError> {
-        let position = self.runs.get(&run).copied().unwrap_or(self.end);
+    fn content(&mut self, id: RunId) -> Result<Vec<u8>, RunnerError> {
+        let position = self.runs.get(&id).copied().unwrap_or(self.end);
         let found = self.storage.seek(SeekFrom::Start(position));
         let block = found.and_then(|_| read_block(&mut self.storage, self.seed));
         let content = block.and_then(|block| block.map(|(content, _)| content).ok_or_else(damaged));
@@ -202,16 +202,16 @@ impl Journal {
 
     /// Adds all runs of another file of the same experiment. Returns an error if a run has other results there.
     pub fn import(&mut self, other: &mut Journal) -> Result<(), RunnerError> {
-        for run in other.runs().collect::<Vec<_>>() {
-            let content = other.content(run)?;
-            if !self.contains(run) {
-                self.add_content(run, &content)?;
-            } else if self.content(run)? != content {
+        for id in other.runs().collect::<Vec<_>>() {
+            let content = other.content(id)?;
+            if !self.contains(id) {
+                self.add_content(id, &content)?;
+            } else if self.content(id)? != content {
                 let text = format!(
-                    "error: {} has other results than another file for replication {} of cell {}",
+                    "error: {} has other results than another file for run {} of cell {}",
                     other.path.as_deref().map(shown).unwrap_or_default(),
-                    run.replication,
-                    run.combination
+                    id.run,
+                    id.combination
                 );
                 return Err(RunnerError::Invalid(text));
             }
@@ -227,8 +227,8 @@ impl Journal {
     ) -> Result<(), RunnerError> {
         let (header, seed) = encode_header(experiment, Shard::ALL)?;
         to.write_all(&header)?;
-        for run in self.runs().collect::<Vec<_>>() {
-            to.write_all(&encode_block(&self.content(run)?, seed).0)?;
+        for id in self.runs().collect::<Vec<_>>() {
+            to.write_all(&encode_block(&self.content(id)?, seed).0)?;
         }
         Ok(to.flush()?)
     }

@@ -13,7 +13,7 @@ use crate::engine::digest::Digest;
 use crate::scenario::Scenario;
 use crate::sweep::{Sweep, SweepAxis};
 
-/// What to simulate: the cells of an experiment. Each cell is a scenario with its replications.
+/// What to simulate: the cells of an experiment. Each cell is a scenario with its runs.
 pub struct Plan {
     source: CellSource,
     cells: Vec<PlannedCell>,
@@ -35,13 +35,13 @@ enum CellSource {
     },
 }
 
-/// One replication of one group. It gives a run for each cell of the group.
+/// One run of one group. It gives a run for each cell of the group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct WorkUnit {
     /// The number of the group, from 0.
     pub group: u32,
-    /// The number of the replication, from 0.
-    pub replication: u32,
+    /// The number of the run, from 0.
+    pub run: u32,
 }
 
 /// One cell.
@@ -192,8 +192,8 @@ impl Plan {
     }
 
     /// Identifies a run of a cell.
-    pub fn run_id(&self, cell: u32, replication: u32) -> RunId {
-        RunId { combination: self.combination_of(cell), replication }
+    pub fn run_id(&self, cell: u32, run: u32) -> RunId {
+        RunId { combination: self.combination_of(cell), run }
     }
 
     /// The cells of a group, in order.
@@ -234,18 +234,17 @@ impl Plan {
 
     /// The work units of all groups, in order, without the runs that a precision goal adds.
     pub fn units(&self) -> impl Iterator<Item = WorkUnit> + '_ {
-        (0..self.groups()).flat_map(|group| {
-            (0..self.replications(group)).map(move |replication| WorkUnit { group, replication })
-        })
+        (0..self.groups())
+            .flat_map(|group| (0..self.replications(group)).map(move |run| WorkUnit { group, run }))
     }
 
     /// The shard, out of `count`, that executes a unit. With `keep_groups_together` all runs of a group are in one
     /// shard, because their number depends on their results.
     pub fn shard_of(&self, unit: WorkUnit, count: u32, keep_groups_together: bool) -> Shard {
-        let WorkUnit { group, replication } = unit;
+        let WorkUnit { group, run } = unit;
         let index = match keep_groups_together {
             true => u64::from(group),
-            false => u64::from(group) * u64::from(self.replications(group)) + u64::from(replication),
+            false => u64::from(group) * u64::from(self.replications(group)) + u64::from(run),
         };
         Shard { number: (index % u64::from(count)) as u32 + 1, count }
     }

@@ -1,11 +1,11 @@
-//! Runs one replication of a scenario.
+//! Simulates one run of a scenario.
 
 use crate::detectors::AnyDetector;
 use crate::engine::cluster::NodeId;
 use crate::engine::event_log::EventFilter;
-use crate::engine::monitoring::{DeclarationPolicy, MonitoringPolicy};
+use crate::engine::monitoring::{MonitoringPolicy, VerdictPolicy};
 use crate::engine::rng::RandomStreams;
-use crate::engine::simulation::{Footprint, Run, RunControl, RunResult, footprint, simulate};
+use crate::engine::simulation::{EngineOutput, Footprint, Run, RunControl, footprint, simulate};
 use crate::engine::traits::Topology;
 use crate::faults::plan_all;
 use crate::logs::ReplayKind;
@@ -24,47 +24,47 @@ pub struct ScenarioRunner<'a> {
 }
 
 impl ScenarioRunner<'_> {
-    /// Runs replication `replication`; `None` if it was stopped.
-    pub fn run(&self, replication: u32, control: &RunControl) -> Option<RunRecord> {
-        run_together(&[self.scenario], self.by_second, replication, control)?.pop()
+    /// Simulates one run; `None` if it was stopped.
+    pub fn run(&self, run: u32, control: &RunControl) -> Option<RunRecord> {
+        run_together(&[self.scenario], self.by_second, run, control)?.pop()
     }
 
-    /// Simulates replication `replication` and logs the events that `event_filter` selects.
+    /// Simulates one run and logs the events that `event_filter` selects.
     pub fn simulate(
         &self,
-        replication: u32,
+        run: u32,
         event_filter: Option<EventFilter>,
         control: &RunControl,
-    ) -> Option<RunResult> {
+    ) -> Option<EngineOutput> {
         let detectors = [monitoring_policy(self.scenario, self.scenario.detector.kind.detector())];
-        self.simulate_with(&detectors, replication, event_filter, control)?.pop()
+        self.simulate_with(&detectors, run, event_filter, control)?.pop()
     }
 
     /// Like [`run`](Self::run), but with another detector than that of the scenario.
     pub fn run_with_detector(
         &self,
         detector: AnyDetector<'_>,
-        replication: u32,
+        run: u32,
         control: &RunControl,
     ) -> Option<RunRecord> {
         let detectors = [monitoring_policy(self.scenario, detector)];
-        let result = self.simulate_with(&detectors, replication, None, control)?.pop()?;
-        Some(to_record(self.scenario, replication, result))
+        let result = self.simulate_with(&detectors, run, None, control)?.pop()?;
+        Some(to_record(self.scenario, run, result))
     }
 
-    /// Simulates a replication, and returns the result of each detector.
+    /// Simulates a run, and returns the result of each detector.
     fn simulate_with(
         &self,
         detectors: &[MonitoringPolicy<AnyDetector<'_>>],
-        replication: u32,
+        run: u32,
         event_filter: Option<EventFilter>,
         control: &RunControl,
-    ) -> Option<Vec<RunResult>> {
+    ) -> Option<Vec<EngineOutput>> {
         let scenario = self.scenario;
         let cluster = scenario.cluster();
-        let random_streams = RandomStreams::new(scenario.seed, u64::from(replication));
+        let random_streams = RandomStreams::new(scenario.seed, u64::from(run));
         let end = Time::ZERO + scenario.duration;
-        let run = Run {
+        let setup = Run {
             cluster,
             network: &scenario.network.to_network(),
             faults: &plan_all(&scenario.faults, &cluster, end, random_streams),
@@ -74,7 +74,7 @@ impl ScenarioRunner<'_> {
             counts_by_second: self.by_second,
             event_filter,
         };
-        scenario.topology.visit(Simulate { run: &run, detectors, control })
+        scenario.topology.visit(Simulate { run: &setup, detectors, control })
     }
 
     /// The number of observers whose opinion of a member counts; `None` if these are its current observers.
@@ -94,13 +94,13 @@ impl ScenarioRunner<'_> {
 /// detectors keep their state at once.
 pub const MAX_TOGETHER: usize = 64;
 
-/// Runs replication `replication` of scenarios that [share their traffic](Scenario::shares_traffic_with) in one
+/// Simulates one run of scenarios that [share their traffic](Scenario::shares_traffic_with) in one
 /// simulation. Returns one record for each scenario, the same as if it ran alone; `None` if it was stopped. `by_second`
 /// says whether to count messages for each second.
 pub fn run_together(
     scenarios: &[&Scenario],
     by_second: bool,
-    replication: u32,
+    run: u32,
     control: &RunControl,
 ) -> Option<Vec<RunRecord>> {
     let runner = ScenarioRunner { scenario: scenarios.first()?, by_second };
@@ -108,13 +108,13 @@ pub fn run_together(
         .iter()
         .map(|scenario| monitoring_policy(scenario, scenario.detector.kind.detector()))
         .collect();
-    let results = runner.simulate_with(&detectors, replication, None, control)?;
+    let results = runner.simulate_with(&detectors, run, None, control)?;
     let records = scenarios.iter().zip(results);
-    Some(records.map(|(scenario, result)| to_record(scenario, replication, result)).collect())
+    Some(records.map(|(scenario, result)| to_record(scenario, run, result)).collect())
 }
 
-/// Converts the result of a replication to the record that is kept.
-fn to_record(scenario: &Scenario, replication: u32, result: RunResult) -> RunRecord {
+/// Converts the result of a run to the record that is kept.
+fn to_record(scenario: &Scenario, run: u32, result: EngineOutput) -> RunRecord {
     let counted_time = scenario.duration - scenario.warmup;
     let has_fault =
         |kind, replayed| scenario.faults.iter().any(|fault| fault.kind() == kind || fault.replays(replayed));
@@ -125,7 +125,7 @@ fn to_record(scenario: &Scenario, replication: u32, result: RunResult) -> RunRec
         pauses: has_fault("pause", ReplayKind::Pause),
         one_off_fault: scenario.has_one_off_fault(),
     };
-    RunRecord::new(replication, result, counted_time, scenario.cluster().nodes(), possible)
+    RunRecord::new(run, result, counted_time, scenario.cluster().nodes(), possible)
 }
 
 /// The detection settings of a scenario with its detector.
@@ -139,8 +139,8 @@ fn monitoring_policy<'a>(
         at_deadline: scenario.detector.at_deadline,
         timestamp: scenario.detector.timestamp,
         counts_late_heartbeats: scenario.detector.counts_late_heartbeats(),
-        max_delay: scenario.detector.cutoff.unwrap_or(Span::LONGEST),
-        declaration: scenario.verdict.policy.unwrap_or(DeclarationPolicy::IMMEDIATE),
+        max_latency: scenario.detector.cutoff.unwrap_or(Span::LONGEST),
+        verdict: scenario.verdict.policy.unwrap_or(VerdictPolicy::IMMEDIATE),
     }
 }
 
@@ -152,7 +152,7 @@ struct Simulate<'a> {
 }
 
 impl TopologyVisitor for Simulate<'_> {
-    type Output = Option<Vec<RunResult>>;
+    type Output = Option<Vec<EngineOutput>>;
 
     fn visit<T: Topology>(self, topology: &T) -> Self::Output {
         simulate(topology, self.run, self.detectors, self.control)

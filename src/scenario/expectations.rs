@@ -10,11 +10,11 @@ use crate::metrics;
 use crate::units::time::Span;
 
 crate::table! {
-    /// A goal: a measure must stay below or above a limit. The unfavourable end of its 95 % interval counts.
+    /// A goal: a metric must stay below or above a limit. The unfavourable end of its 95 % interval counts.
     #[derive(PartialEq)]
     pub struct Expectation {
         /// The name of a column of summary.csv.
-        pub measure: &'static str = required::<MetricName>("detection_s_p99") => measure.0,
+        pub metric: &'static str = required::<MetricName>("detection_s_p99") => metric.0,
         /// The upper limit. A duration is converted to seconds.
         pub below: Option<ExpectationLimit> = optional().such_as("20s"),
         /// The lower limit. A duration is converted to seconds.
@@ -51,23 +51,23 @@ impl Expectation {
         {
             let reason = match self.above {
                 Some(above) => format!("no number is above {} and below {below}", above.as_number()),
-                None => format!("no measure can be below {below}"),
+                None => format!("no metric can be below {below}"),
             };
             table.report("below", reason, "increase below");
         }
-        let is_duration = metrics::find_metric(self.measure).is_some_and(|metric| metric.is_duration());
+        let is_duration = metrics::find_metric(self.metric).is_some_and(|metric| metric.is_duration());
         for (key, limit) in [("below", self.below), ("above", self.above)] {
             if let Some(ExpectationLimit::Duration(_)) = limit
                 && !is_duration
             {
-                let reason = format!("{} is a number, not a duration", self.measure);
+                let reason = format!("{} is a number, not a duration", self.metric);
                 table.report(key, reason, format!("write a number: {key} = 3"));
             }
         }
     }
 }
 
-/// The name of a measure.
+/// The name of a metric.
 #[derive(Serialize)]
 struct MetricName(&'static str);
 
@@ -85,7 +85,7 @@ impl<C> FromValue<C> for MetricName {
             Some(meant) => format!("did you mean \"{meant}\"?"),
             None => "use a column of summary.csv, such as \"detection_s_p99\"".to_owned(),
         };
-        position.report_with_help(value, format!("there is no measure `{}`", printable(&name)), help)
+        position.report_with_help(value, format!("there is no metric `{}`", printable(&name)), help)
     }
 }
 

@@ -143,7 +143,7 @@ impl NetworkConfig {
         }
         if let Some((kind, _)) = context.topology.filter(|(_, topology)| !topology.supports_channels) {
             let reason = format!(
-                "this topology (\"{kind}\") does not support channels, which can only carry heartbeats without a response"
+                "this topology (\"{kind}\") does not support channels, which can only carry heartbeats without a reply"
             );
             let help = "use kind = \"centralized\" without acknowledge and standby monitors, or \"peers\" with \
                         direction = \"push\"; or delete [[network.channels]]";

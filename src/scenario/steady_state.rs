@@ -9,7 +9,7 @@ use crate::units::time::Span;
 
 impl Scenario {
     /// Interval, delay and loss of heartbeats without faults, on links with the default properties. For probes, delay and
-    /// loss include the request and the response.
+    /// loss include the request and the reply.
     pub fn steady_heartbeats(&self) -> SteadyHeartbeats {
         let delivery = &self.network.default;
         let HeartbeatTiming { interval, probe_timeout, .. } = self.heartbeat_timing();
@@ -18,11 +18,11 @@ impl Scenario {
         let learns = self.detector.kind.implementation().learns();
         let deviation = if learns { standard_deviation(&delivery.latency) } else { f64::INFINITY };
         match probe_timeout {
-            None => SteadyHeartbeats { interval, mean_delay: delay, delay_deviation: deviation, loss },
+            None => SteadyHeartbeats { interval, mean_latency: delay, latency_deviation: deviation, loss },
             Some(_) => SteadyHeartbeats {
                 interval,
-                mean_delay: 2.0 * delay,
-                delay_deviation: core::f64::consts::SQRT_2 * deviation,
+                mean_latency: 2.0 * delay,
+                latency_deviation: core::f64::consts::SQRT_2 * deviation,
                 loss: 1.0 - (1.0 - loss) * (1.0 - loss),
             },
         }
@@ -64,7 +64,7 @@ impl Scenario {
 /// The standard deviation of a distribution in seconds; infinite if the longest of a billion delays still contribute.
 ///
 /// The variance is the integral of the squared distance between quantile and mean. The steps are equal in the logarithm
-/// of the tail probability, because rare delays can contribute most.
+/// of the tail probability, because rare long latencies can contribute most.
 fn standard_deviation(latency: &impl Latency) -> f64 {
     const DECADES: i32 = 12;
     const STEPS: i32 = 200;

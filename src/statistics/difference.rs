@@ -47,7 +47,7 @@ fn hypotenuse(a: f64, b: f64) -> f64 {
     (a * a + b * b).sqrt()
 }
 
-/// How the rate of rare events in `other` differs from that in `reference`. Each replication is given as
+/// How the rate of rare events in `other` differs from that in `reference`. Each run is given as
 /// `(count, exposure)`.
 ///
 /// Ratio: given the total number of events, the number in `other` is binomial (J. Przyborowski and H.
@@ -198,7 +198,7 @@ mod tests {
 
     #[test]
     fn bursts_widen_the_interval() {
-        // One replication in ten has all twenty events: they count as one.
+        // One run in ten has all twenty events: they count as one.
         let even = [(2, 1.0); 10];
         let mut burst = [(0, 1.0); 10];
         burst[3].0 = 20;

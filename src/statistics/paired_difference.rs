@@ -1,16 +1,16 @@
-//! How much a metric differs between two lists of replications.
+//! How much a metric differs between two lists of runs.
 //!
-//! A metric is a ratio of sums `Σx / Σn` over its replications `(x, n)`. If both lists used the same random
-//! numbers in replication `r`, they are *paired*: common random effects cancel out in the difference. The
-//! variance comes from the jackknife, which leaves out one replication at a time (B. Efron, "The Jackknife,
+//! A metric is a ratio of sums `Σx / Σn` over its runs `(x, n)`. If both lists used the same random
+//! numbers in run `r`, they are *paired*: common random effects cancel out in the difference. The
+//! variance comes from the jackknife, which leaves out one run at a time (B. Efron, "The Jackknife,
 //! the Bootstrap and Other Resampling Plans", 1982). For means this is exactly the paired t-test; for ratios
-//! it becomes exact with many replications.
+//! it becomes exact with many runs.
 
 use super::difference::rare_event_comparison;
-use super::replications::student_interval_of;
+use super::means::student_interval_of;
 use super::{ENOUGH_EVENTS, Estimate, Interval};
 
-/// How one list of replications differs from its reference.
+/// How one list of runs differs from its reference.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct SampleComparison {
     /// The value minus that of the reference.
@@ -43,10 +43,10 @@ impl ComparisonEstimate {
     }
 }
 
-/// How `other` differs from `reference`, replication by replication.
+/// How `other` differs from `reference`, run by run.
 ///
 /// `None` if a metric has no value, or if the lists differ in length. Intervals are Student's with `R - 1`
-/// degrees of freedom. They need at least two replications with events.
+/// degrees of freedom. They need at least two runs with events.
 #[must_use]
 pub fn compare_paired(reference: &[(f64, f64)], other: &[(f64, f64)]) -> Option<SampleComparison> {
     if reference.len() != other.len() {
@@ -55,7 +55,7 @@ pub fn compare_paired(reference: &[(f64, f64)], other: &[(f64, f64)]) -> Option<
     compare_samples(reference, other, JackknifeEstimate::paired_difference)
 }
 
-/// How `other` differs from `reference`, if all replications are independent.
+/// How `other` differs from `reference`, if all runs are independent.
 ///
 /// Each list has its own variance, and the degrees of freedom are Welch's (B. L. Welch, Biometrika 34, 1947).
 #[must_use]
@@ -88,7 +88,7 @@ fn compare_samples(
     Some(SampleComparison { difference, ratio })
 }
 
-/// A metric over all replications, and over all but one.
+/// A metric over all runs, and over all but one.
 struct JackknifeEstimate {
     value: f64,
     leave_one_out: Vec<f64>,
@@ -148,8 +148,8 @@ impl JackknifeEstimate {
         let welch = variance * variance / (squares(0) + squares(1));
         let welch = if variance > 0.0 { welch } else { degrees[0].min(degrees[1]) };
         let value = other.value - reference.value;
-        let has_enough_replications = degrees.iter().all(|degrees| *degrees >= 1.0);
-        let interval = student_interval_of(value, variance, welch).filter(|_| has_enough_replications);
+        let has_enough_runs = degrees.iter().all(|degrees| *degrees >= 1.0);
+        let interval = student_interval_of(value, variance, welch).filter(|_| has_enough_runs);
         ComparisonEstimate::unpaired(Estimate { value, interval })
     }
 }
@@ -163,11 +163,11 @@ fn jackknife_variance(leave_one_out: &[f64], size: f64) -> f64 {
     if variance.sqrt() <= ROUNDING_TOLERANCE * size { 0.0 } else { variance }
 }
 
-/// How the rate of events in `other` differs from that in `reference`. Each replication is given as `(count,
+/// How the rate of events in `other` differs from that in `reference`. Each run is given as `(count,
 /// exposure)`.
 ///
 /// With ten events or more on each side it uses [`compare_paired`] or [`compare_unpaired`]. With fewer, the
-/// variance between replications is too uncertain, and it uses the totals: [`rare_event_comparison`].
+/// variance between runs is too uncertain, and it uses the totals: [`rare_event_comparison`].
 #[must_use]
 pub fn compare_rates(
     reference: &[(u64, f64)],
@@ -185,7 +185,7 @@ pub fn compare_rates(
         comparison.ratio.is_some_and(|ratio| ratio.estimate.interval.is_some())
     };
     match comparison.filter(has_interval) {
-        Some(comparison) => Some((comparison, IntervalSource::Replications)),
+        Some(comparison) => Some((comparison, IntervalSource::Runs)),
         None => Some((rare_event_comparison(reference, other)?, IntervalSource::Totals)),
     }
 }
@@ -193,8 +193,8 @@ pub fn compare_rates(
 /// What an interval was computed from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum IntervalSource {
-    /// The variance between replications.
-    Replications,
+    /// The variance between runs.
+    Runs,
     /// The total numbers of events.
     Totals,
 }

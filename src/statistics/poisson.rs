@@ -1,29 +1,29 @@
 //! Rates and counts of rare events, with exact Poisson intervals.
 //!
-//! Wrong decisions of a failure detector are rare: most replications have none, so the variance between
-//! replications says little. The Poisson interval needs only the total number of events, and is valid even
+//! Wrong decisions of a failure detector are rare: most runs have none, so the variance between
+//! runs says little. The Poisson interval needs only the total number of events, and is valid even
 //! for zero. If events come in bursts, and there are enough of them to see it, the interval is widened.
 
 use super::special::poisson_limits;
-use super::{ENOUGH_EVENTS, ENOUGH_REPLICATIONS, Estimate, Interval, TAIL};
+use super::{ENOUGH_EVENTS, ENOUGH_RUNS, Estimate, Interval, TAIL};
 
 /// How often something happens per unit of exposure (usually time).
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct RateEstimate {
-    /// The number of events in all replications.
+    /// The number of events in all runs.
     pub count: u64,
-    /// The total exposure of all replications.
+    /// The total exposure of all runs.
     pub exposure: f64,
     /// Events per unit of exposure.
     pub value: f64,
     /// The 95 % interval of `value`. Without events it runs from 0 to the one-sided 95 % limit.
     pub interval: Interval,
-    /// How much more the replications differ than independent events would. 1 if they do not, or if there are
+    /// How much more the runs differ than independent events would. 1 if they do not, or if there are
     /// too few events to tell.
     pub dispersion: f64,
 }
 
-/// The rate of events; each replication is given as `(count, exposure)`.
+/// The rate of events; each run is given as `(count, exposure)`.
 ///
 /// `None` if the total exposure is zero or infinite. Exposures must not be negative.
 #[must_use]
@@ -44,10 +44,10 @@ pub fn rate(events: &[(u64, f64)]) -> Option<RateEstimate> {
     })
 }
 
-/// The total number of events, where all replications have equal exposure. The interval is that of the total
-/// expected from as many replications.
+/// The total number of events, where all runs have equal exposure. The interval is that of the total
+/// expected from as many runs.
 ///
-/// The interval is `None` only without replications.
+/// The interval is `None` only without runs.
 #[must_use]
 pub fn count(counts: &[u64]) -> Estimate {
     let events: Vec<(u64, f64)> = counts.iter().map(|&count| (count, 1.0)).collect();
@@ -59,7 +59,7 @@ pub fn count(counts: &[u64]) -> Estimate {
     }
 }
 
-/// The interval of the expected total number of events that leaves out `tail` on each side. Each replication
+/// The interval of the expected total number of events that leaves out `tail` on each side. Each run
 /// is given as `(count, exposure)`.
 ///
 /// `None` if the total exposure is zero.
@@ -78,11 +78,11 @@ pub(super) fn total_count(events: &[(u64, f64)]) -> u64 {
 /// The index of dispersion: Pearson's χ² of the counts per degree of freedom, at least 1 (P. McCullagh and J.
 /// A. Nelder, "Generalized Linear Models", on over-dispersion).
 ///
-/// 1 if there are too few replications or events.
+/// 1 if there are too few runs or events.
 pub(super) fn dispersion(events: &[(u64, f64)], count: u64, exposure: f64) -> f64 {
     let exposed = events.iter().filter(|(_, time)| *time > 0.0);
     let replications = exposed.clone().count();
-    if replications < ENOUGH_REPLICATIONS || count < ENOUGH_EVENTS {
+    if replications < ENOUGH_RUNS || count < ENOUGH_EVENTS {
         return 1.0;
     }
     let per_unit = count as f64 / exposure;
@@ -145,7 +145,7 @@ mod tests {
 
     #[test]
     fn bursts_widen_the_interval() {
-        // One replication in ten has all 20 events: χ² = 180 with 9 degrees of freedom, so they count as one
+        // One run in ten has all 20 events: χ² = 180 with 9 degrees of freedom, so they count as one
         // event.
         let mut events = [(0, 5.0); 10];
         events[3].0 = 20;
@@ -157,11 +157,11 @@ mod tests {
 
     #[test]
     fn few_events_show_no_bursts() {
-        let few_replications = [(20, 1.0), (0, 1.0), (0, 1.0)];
+        let few_runs = [(20, 1.0), (0, 1.0), (0, 1.0)];
         let mut few_events = [(0, 1.0); 20];
         few_events[0].0 = 9;
         let even = [(2, 1.0); 10];
-        for events in [&few_replications[..], &few_events, &even] {
+        for events in [&few_runs[..], &few_events, &even] {
             assert_eq!(rate(events).expect("exposure").dispersion, 1.0);
         }
     }

@@ -1,22 +1,22 @@
-//! Quantiles of observations from all replications, with intervals from order statistics.
+//! Quantiles of observations from all runs, with intervals from order statistics.
 //!
 //! Observations are times: they must not be negative, and may be infinite.
 
-use super::replications::ratio_variance;
+use super::means::ratio_variance;
 use super::special::order_ranks;
-use super::{ENOUGH_REPLICATIONS, Estimate, Interval, TAIL};
+use super::{ENOUGH_RUNS, Estimate, Interval, TAIL};
 
-/// The observations of all replications, sorted once for several quantiles.
+/// The observations of all runs, sorted once for several quantiles.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct PooledSamples {
     /// All observations in ascending order.
     pooled: Vec<f64>,
-    /// The observations of each replication in ascending order.
+    /// The observations of each run in ascending order.
     groups: Vec<Vec<f64>>,
 }
 
 impl PooledSamples {
-    /// Collects the observations of each replication, in any order. Replications without observations must be
+    /// Collects the observations of each run, in any order. Replications without observations must be
     /// included, too.
     #[must_use]
     pub fn new(groups: impl IntoIterator<Item = Vec<f64>>) -> Self {
@@ -53,7 +53,7 @@ impl PooledSamples {
     /// The value is the `⌈n·level⌉`-th smallest observation. The limits are observations, too, at ranks given
     /// by the binomial distribution, so no distribution is assumed. Correlated observations count as fewer
     /// independent ones (the effective sample size: L. Kish, "Survey Sampling", section 8.2). With fewer than
-    /// 10 replications, the correlation is unknown, and observations are treated as independent.
+    /// 10 runs, the correlation is unknown, and observations are treated as independent.
     ///
     /// If there are too few observations, `high` is infinite or `low` is 0. The limits of the maximum are
     /// always the observed maximum and infinity.
@@ -105,13 +105,13 @@ impl PooledSamples {
     }
 
     /// How many observations count as one independent observation at `value`: the variance between
-    /// replications of the share of observations up to `value`, relative to that of independent observations
+    /// runs of the share of observations up to `value`, relative to that of independent observations
     /// (Kish, section 8.2). At least 1.
     ///
     /// If many observations equal `value`, the share below `value` shows the variance better, so the larger
     /// of the two is used.
     fn design_effect(&self, value: f64) -> f64 {
-        if self.groups.len() < ENOUGH_REPLICATIONS {
+        if self.groups.len() < ENOUGH_RUNS {
             return 1.0;
         }
         let up_to = self.inflation(|&observation| observation <= value);
@@ -119,7 +119,7 @@ impl PooledSamples {
         up_to.max(below).max(1.0)
     }
 
-    /// The variance between replications of the share of observations for which `is_below` is true, relative
+    /// The variance between runs of the share of observations for which `is_below` is true, relative
     /// to `p(1 - p)/n`. 1 if this is true for all or none.
     fn inflation(&self, is_below: impl Fn(&f64) -> bool) -> f64 {
         let size = self.len() as f64;
@@ -143,7 +143,7 @@ pub fn observations_to_bound(level: f64) -> u64 {
     (libm::log(TAIL) / libm::log(level)).ceil().max(1.0) as u64
 }
 
-/// The quantile at `level`, with one group of observations per replication. For several levels, use
+/// The quantile at `level`, with one group of observations per run. For several levels, use
 /// [`PooledSamples`].
 #[must_use]
 pub fn quantile(groups: &[Vec<f64>], level: f64) -> Option<Estimate> {

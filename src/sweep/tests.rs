@@ -223,7 +223,7 @@ fn a_sweep_is_rejected_where_a_single_scenario_is_needed() {
     for (sweep, words) in [
         ("[sweep]\nseed = '1..12'", "a.toml:4:2: this file is a sweep, but a single scenario is needed"),
         ("sweep = 3", "a.toml:4:1: this file is a sweep, but a single scenario is needed"),
-        ("[[sweep]]\nseed = []", "a sweep of many scenarios"),
+        ("[[sweep]]\nseed = []", "this file is a sweep"),
     ] {
         let document = Document::parse("a.toml", &format!("{SMALL}{sweep}")).expect("TOML");
         let page = Scenario::read(&document, input_files()).expect_err("not a single scenario");

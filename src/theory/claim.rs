@@ -19,7 +19,7 @@ pub struct TheoryClaim {
     /// The unit of the result.
     pub unit: ValueUnit,
     /// What a simulation measures for it.
-    pub measure: Option<Measure>,
+    pub observable: Option<Observable>,
     /// Why the measured value can neither confirm nor refute the claim, if that is so.
     pub not_comparable: Option<String>,
     /// How far a measured value may differ because a run has a start and an end.
@@ -65,7 +65,7 @@ pub enum ValueUnit {
 
 /// A value that a simulation measures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Measure {
+pub enum Observable {
     /// A metric of the summary.
     Metric(&'static str),
     /// The shortest detection time of all crashes.
@@ -100,7 +100,7 @@ impl TheoryClaim {
             numbers: String::new(),
             value: PredictedValue::Unknown(String::new()),
             unit,
-            measure: None,
+            observable: None,
             not_comparable: None,
             tolerance: 0.0,
         }
@@ -127,8 +127,8 @@ impl TheoryClaim {
     }
 
     /// Sets what a simulation measures for it.
-    pub(super) fn measured_by(self, measure: Measure) -> TheoryClaim {
-        TheoryClaim { measure: Some(measure), ..self }
+    pub(super) fn measured_by(self, observable: Observable) -> TheoryClaim {
+        TheoryClaim { observable: Some(observable), ..self }
     }
 }
 

@@ -1,6 +1,6 @@
 //! Claims about the time until the cluster declares a crashed node dead.
 
-use super::claim::{ClaimTopic, Measure, PredictedValue, TheoryClaim, ValueUnit};
+use super::claim::{ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit};
 use super::observer::Observer;
 use super::swim::ProbedMembers;
 use super::{leader, swim};
@@ -59,13 +59,13 @@ pub(super) fn claims_without_values(detected_by: DetectedBy) -> [TheoryClaim; 3]
         _ => ("", "detection_s_mean"),
     };
     [
-        ("at the earliest", Measure::ShortestDetection(detected_by)),
-        ("on average", Measure::Metric(mean)),
-        ("at the latest", Measure::LongestDetection(detected_by)),
+        ("at the earliest", Observable::ShortestDetection(detected_by)),
+        ("on average", Observable::Metric(mean)),
+        ("at the latest", Observable::LongestDetection(detected_by)),
     ]
-    .map(|(statistic, measure)| {
+    .map(|(statistic, observable)| {
         TheoryClaim::of(ClaimTopic::Detection, &format!("{who}{statistic}"), ValueUnit::Seconds)
-            .measured_by(measure)
+            .measured_by(observable)
     })
 }
 

@@ -33,17 +33,17 @@ impl HeartbeatGap {
             let limits = [1.0 - range, 1.0, 1.0 + range].map(|share| interval * share);
             return Ok(HeartbeatGap::new(interval, limits, interval * interval * range * range / 6.0));
         }
-        let response = match topology.next_heartbeat_waits_for {
+        let reply = match topology.next_heartbeat_waits_for {
             WaitsFor::Nothing => [0.0; 3],
-            WaitsFor::Response(_) if scenario.network.can_lose_messages() => {
+            WaitsFor::Reply(_) if scenario.network.can_lose_messages() => {
                 return Err("after a lost message, the next heartbeat is later".to_owned());
             }
-            WaitsFor::Response(_) => latency_range(scenario).map(|latency| 2.0 * latency),
-            WaitsFor::ResponseTimeout(timeout) => [timeout.seconds(); 3],
+            WaitsFor::Reply(_) => latency_range(scenario).map(|latency| 2.0 * latency),
+            WaitsFor::ReplyTimeout(timeout) => [timeout.seconds(); 3],
             WaitsFor::Unknown => return Err("heartbeats are not sent at a fixed interval".to_owned()),
         };
         let shares = [low, f64::midpoint(low, high), high];
-        let limits = [0, 1, 2].map(|number| interval * (1.0 + shares[number]) + response[number]);
+        let limits = [0, 1, 2].map(|number| interval * (1.0 + shares[number]) + reply[number]);
         Ok(HeartbeatGap::new(interval, limits, interval * interval * range * range / 12.0))
     }
 

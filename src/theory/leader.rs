@@ -16,7 +16,7 @@ pub(super) fn detection_claims(
 ) -> Result<[TheoryClaim; 3], String> {
     let why = |text: &str| Err(text.to_owned());
     if scenario.faults.is_empty() || !scenario.faults.iter().all(|fault| fault.crash_profile().leader_only) {
-        return why("the leader detects crashes of followers by their responses, but may crash itself");
+        return why("the leader detects crashes of followers by their replies, but may crash itself");
     }
     if scenario.network.can_lose_messages() || !scenario.network.links.is_empty() {
         return why("with packet loss, a leader may be replaced before it crashes");

@@ -1,6 +1,6 @@
 //! The claim about the number of messages.
 
-use super::claim::{ClaimTopic, Measure, PredictedValue, TheoryClaim, ValueUnit};
+use super::claim::{ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit};
 use super::heartbeat_gap::HeartbeatGap;
 use crate::scenario::Scenario;
 use crate::topologies::{EventTraffic, Initiator, IntervalMode, TrafficPattern};
@@ -9,7 +9,7 @@ use crate::units::numbers::{format_number, format_seconds};
 /// The claim about messages per second. `up_share` is the mean share of members that are up.
 pub(super) fn messages_per_second(scenario: &Scenario, up_share: f64) -> TheoryClaim {
     let claim = TheoryClaim::of(ClaimTopic::Messages, "messages per second", ValueUnit::Number)
-        .measured_by(Measure::Metric("messages_per_s"));
+        .measured_by(Observable::Metric("messages_per_s"));
     let topology = scenario.topology_model();
     let Some(traffic) = topology.traffic else {
         return claim.unknown("the traffic of this topology has not been analysed");
@@ -22,7 +22,7 @@ pub(super) fn messages_per_second(scenario: &Scenario, up_share: f64) -> TheoryC
         EventTraffic::More(why) => (PredictedValue::AtLeast, format!("; more, because {why}")),
         EventTraffic::Fewer(why) => (PredictedValue::AtMost, format!("; fewer, because {why}")),
         // Members can only answer each other while both are up.
-        _ if traffic.initiator == Initiator::Peer && traffic.responses > 0.0 && up_share < 1.0 => {
+        _ if traffic.initiator == Initiator::Peer && traffic.replies > 0.0 && up_share < 1.0 => {
             (PredictedValue::AtMost, String::new())
         }
         _ => (PredictedValue::Exactly, String::new()),
@@ -50,10 +50,10 @@ pub(super) fn messages_per_second(scenario: &Scenario, up_share: f64) -> TheoryC
 
 /// The messages that are sent per member and interval.
 fn messages_per_member(scenario: &Scenario, traffic: &TrafficPattern, up_share: f64) -> f64 {
-    let TrafficPattern { initiator, responses, observer_initiated, on_events, received_per_observer: _ } =
+    let TrafficPattern { initiator, replies, observer_initiated, on_events, received_per_observer: _ } =
         *traffic;
     let channels = (scenario.network.channels.len() as f64).max(1.0);
-    let initiated = scenario.topology_model().cost.messages - responses - observer_initiated;
+    let initiated = scenario.topology_model().cost.messages - replies - observer_initiated;
     let initiator_up = if initiator == Initiator::Observer { 1.0 } else { up_share };
     let both_up = match (initiator, on_events) {
         // The usual number is a lower limit. Two members may never be down at the same time.
@@ -61,13 +61,13 @@ fn messages_per_member(scenario: &Scenario, traffic: &TrafficPattern, up_share: 
         _ => up_share,
     };
     let answered = 1.0 - scenario.network.default.mean_loss();
-    channels * (observer_initiated + initiated * initiator_up + responses * both_up * answered)
+    channels * (observer_initiated + initiated * initiator_up + replies * both_up * answered)
 }
 
 /// Why a simulation can neither confirm nor refute the claim, if that is so.
 fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
     let network = &scenario.network;
-    let sends_responses = traffic.responses > 0.0;
+    let sends_replies = traffic.replies > 0.0;
     let depends_on_link = !network.links.is_empty()
         || !network.channels.is_empty()
         || network.default.duplicate > 0.0
@@ -76,14 +76,14 @@ fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
     if let EventTraffic::Other(why) = traffic.on_events {
         return Some(why.to_owned());
     }
-    if sends_responses && !is_fixed_rate && !scenario.faults.is_empty() {
+    if sends_replies && !is_fixed_rate && !scenario.faults.is_empty() {
         return Some("the next probe of a crashed node waits for a timeout".to_owned());
     }
-    if sends_responses && depends_on_link {
-        return Some("the number of responses depends on the link and the queue".to_owned());
+    if sends_replies && depends_on_link {
+        return Some("the number of replies depends on the link and the queue".to_owned());
     }
     let cluster = scenario.cluster();
-    let observers_send = sends_responses || traffic.observer_initiated > 0.0;
+    let observers_send = sends_replies || traffic.observer_initiated > 0.0;
     scenario.faults.iter().find_map(|fault| match fault.is_crash() {
         false => Some(format!("a fault of kind {} may change the number of messages", fault.kind())),
         true if observers_send && fault.implementation().affects_observers(&cluster) => {

@@ -28,7 +28,7 @@ pub(super) struct Observer<'a> {
     pub(super) check_interval: f64,
     /// How long a suspicion must last before the node is declared dead.
     pub(super) confirmation: f64,
-    /// The probability that a heartbeat is lost, or a probe or its response.
+    /// The probability that a heartbeat is lost, or a probe or its reply.
     pub(super) loss: f64,
 }
 
@@ -94,9 +94,9 @@ impl Observer<'_> {
         } else if detector.learns() && (varies || self.gap.name != "interval") {
             Some("the detector learns its timeout from the heartbeats")
         } else if probe_timeout.is_some_and(|timeout| 2.0 * max_latency > timeout.seconds()) {
-            Some("a response may arrive after the probe timeout")
+            Some("a reply may arrive after the probe timeout")
         } else if probe_timeout.is_some() && !detector.counts_probes() && min_latency < max_latency {
-            Some("the latency of a probe also delays its response")
+            Some("the latency of a probe also delays its reply")
         } else if scenario.topology_model().heartbeat_schedule.phase == Phase::Aligned {
             Some("all nodes send heartbeats at the same time")
         } else if self.gap.name != "interval" && scenario.faults.iter().any(is_planned) {
@@ -192,7 +192,7 @@ impl Observer<'_> {
     /// crash, because their detection time is zero and not negative.
     pub(super) fn mean(&self) -> Result<Sum, String> {
         let age = if self.gap.name == "interval" { "interval / 2" } else { "mean age of the last heartbeat" };
-        let is_memoryless = self.scenario.detector.kind.implementation().resets_on_response()
+        let is_memoryless = self.scenario.detector.kind.implementation().resets_on_reply()
             && self.scenario.network.default.bursts.is_none()
             && !self.scenario.verdict.policy.is_some_and(|policy| policy.requires_recovery());
         if !is_memoryless && !self.trusts_living_nodes() {

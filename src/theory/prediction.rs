@@ -1,6 +1,6 @@
 //! The most important predictions about a scenario, for places without room for formulas.
 
-use super::claim::{Measure, PredictedValue};
+use super::claim::{Observable, PredictedValue};
 use super::detection::detection_claims;
 use super::messages::messages_per_second;
 use super::observer::Observer;
@@ -30,8 +30,8 @@ impl Prediction {
         let claims = detection_claims(scenario);
         let value = |number: usize| claims.get(number).unwrap_or(&claims[0]).value.clone();
         Prediction {
-            detected_by: match claims[0].measure {
-                Some(Measure::ShortestDetection(detected_by)) => detected_by,
+            detected_by: match claims[0].observable {
+                Some(Observable::ShortestDetection(detected_by)) => detected_by,
                 _ => DetectedBy::Authority,
             },
             earliest: value(0),

@@ -18,7 +18,7 @@ pub(super) struct ProbedMembers {
     pub(super) round_robin: bool,
 }
 
-/// Claims for members that probe each other: the first probe without a response starts a suspicion.
+/// Claims for members that probe each other: the first probe without a reply starts a suspicion.
 pub(super) fn detection_claims(
     scenario: &Scenario,
     probed: ProbedMembers,
@@ -59,7 +59,7 @@ fn obstacle(scenario: &Scenario, latest: f64) -> Option<String> {
         Some("with packet loss, a node may be suspected before it crashes".to_owned())
     } else if 2.0 * latency_range(scenario)[2] > scenario.heartbeat_timing().interval.seconds() {
         Some(
-            "a response may take longer than an interval, so a node may be suspected before it crashes"
+            "a reply may take longer than an interval, so a node may be suspected before it crashes"
                 .to_owned(),
         )
     } else if !network.links.is_empty() || network.default.transport() != Transport::Udp {

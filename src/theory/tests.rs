@@ -100,7 +100,7 @@ fn detection_times_with_probes() {
         (PULL, "10ms", REFUSED, [20.01, 25.01, 30.01]),
         (FIXED_DELAY, "0s", "", [10.0, 11.0, 12.0]),
         (FIXED_DELAY, "1ms", "", [9.999, 11.0, 12.001]),
-        // The first refusal follows a delay and a round trip after the last response, the two others after as much again.
+        // The first refusal follows a delay and a round trip after the last reply, the two others after as much again.
         (FIXED_DELAY, "10ms", REFUSED, [4.05, 5.06, 6.07]),
     ] {
         assert_detection_times(&text(topology, "kind = 'misses'", latency, more), known);

@@ -64,12 +64,12 @@ impl TimeoutModel {
         if schedule.jitter.is_some() {
             return Err("probes have jitter".to_owned());
         }
-        if let WaitsFor::ResponseTimeout(_) = scenario.topology_model().next_heartbeat_waits_for {
+        if let WaitsFor::ReplyTimeout(_) = scenario.topology_model().next_heartbeat_waits_for {
             return Err("the next probe always waits for the probe timeout".to_owned());
         }
         let [min_latency, latency, max_latency] = latency_range(scenario);
         if is_refused && (!scenario.faults.iter().all(refuses) || min_latency < max_latency) {
-            return Err("a refused connection is noticed sooner than a missing response".to_owned());
+            return Err("a refused connection is noticed sooner than a missing reply".to_owned());
         }
         let (misses, interval) = (f64::from(detector.misses), schedule.interval.seconds());
         let probe_timeout = scenario.heartbeat_timing().probe_timeout.unwrap_or_default().seconds();

@@ -3,7 +3,7 @@
 //! Such wrong opinions are often too rare to be simulated. There are formulas for fixed timeouts and counted misses, with any
 //! latency distribution and with independent losses or bursts.
 
-use super::claim::{ClaimTopic, Measure, PredictedValue, TheoryClaim, ValueUnit};
+use super::claim::{ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit};
 use super::observer::Observer;
 use crate::detectors::DetectorKind;
 use crate::detectors::misses::Misses;
@@ -37,7 +37,7 @@ pub fn wrong_opinions_per_pair_day(scenario: &Scenario) -> Option<f64> {
 /// Claims about wrong opinions and false positives in these runs, or in the planned ones if there are none.
 pub(super) fn false_positive_claims(scenario: &Scenario, records: &[RunRecord]) -> Vec<TheoryClaim> {
     let claim = |what: &str, unit, metric| {
-        TheoryClaim::of(ClaimTopic::FalsePositives, what, unit).measured_by(Measure::Metric(metric))
+        TheoryClaim::of(ClaimTopic::FalsePositives, what, unit).measured_by(Observable::Metric(metric))
     };
     let all = claim("wrong opinions in these runs", ValueUnit::Number, "wrong_opinions");
     let WrongOpinions { recurrence_s, formula, numbers } = match WrongOpinions::of(scenario) {
@@ -107,7 +107,7 @@ impl WrongOpinions {
         match (scenario.heartbeat_timing().probe_timeout, &scenario.detector.kind) {
             (None, _) => Ok(WrongOpinions::by_heartbeats(scenario, &observer)),
             (Some(_), DetectorKind::Misses(misses)) => WrongOpinions::by_probes(scenario, &observer, misses),
-            (Some(_), _) => Err("the timeout counts from the last response".to_owned()),
+            (Some(_), _) => Err("the timeout counts from the last reply".to_owned()),
         }
     }
 
@@ -133,9 +133,9 @@ impl WrongOpinions {
     ) -> Result<WrongOpinions, String> {
         let (interval, misses) = (observer.gap.mean, detector.misses);
         let last_probe_s = observer.timeout.max + observer.confirmation - f64::from(misses) * interval;
-        let resets = scenario.detector.kind.implementation().resets_on_response();
+        let resets = scenario.detector.kind.implementation().resets_on_reply();
         if !resets || observer.check_interval > 0.0 || last_probe_s > interval {
-            return Err("a response may arrive between the last missed probe and the suspicion".to_owned());
+            return Err("a reply may arrive between the last missed probe and the suspicion".to_owned());
         }
         let successes = scenario.verdict.policy.map_or(1, |policy| policy.successes);
         let until_dead = mean_trials_until_run(observer.loss, misses);

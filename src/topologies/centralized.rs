@@ -489,9 +489,9 @@ impl Predictable for Centralized {
         TopologyModel {
             has_single_observer: self.monitors.active_count() == 1 && !self.monitors.are_watched(),
             announced_interval: self.announce.then(|| self.heartbeat_schedule.interval_range()),
-            next_heartbeat_waits_for: self.ack_timeout.map_or(WaitsFor::Nothing, WaitsFor::Response),
+            next_heartbeat_waits_for: self.ack_timeout.map_or(WaitsFor::Nothing, WaitsFor::Reply),
             traffic: Some(TrafficPattern {
-                responses: if self.acknowledge { active } else { 0.0 },
+                replies: if self.acknowledge { active } else { 0.0 },
                 // Monitors send heartbeats to all members, whether they are up or not.
                 observer_initiated: traffic.observer_initiated + self.monitors.watches_per_member() - active,
                 ..traffic

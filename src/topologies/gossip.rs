@@ -318,7 +318,7 @@ impl Predictable for Gossip {
         TopologyModel {
             next_heartbeat_waits_for: WaitsFor::Nothing,
             traffic: Some(TrafficPattern {
-                responses: self.partners_per_round() * self.replies_per_message(),
+                replies: self.partners_per_round() * self.replies_per_message(),
                 on_events,
                 ..TrafficPattern::HEARTBEATS_ONLY
             }),

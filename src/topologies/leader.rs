@@ -328,7 +328,7 @@ impl Predictable for Leader {
         };
         TopologyModel {
             traffic: Some(TrafficPattern {
-                responses: cost.messages / 2.0,
+                replies: cost.messages / 2.0,
                 on_events,
                 ..TrafficPattern::HEARTBEATS_ONLY
             }),

@@ -20,7 +20,7 @@ pub struct TopologyModel {
     pub cost: Cost,
     /// Whether each member has a single observer at a time.
     pub has_single_observer: bool,
-    /// How long an observer waits for a response, if heartbeats are responses.
+    /// How long an observer waits for a reply, if heartbeats are replies.
     pub probe_timeout: Option<Span>,
     /// The minimum and the maximum interval, if each heartbeat announces when the next one follows.
     pub announced_interval: Option<(Span, Span)>,
@@ -80,8 +80,8 @@ pub struct Cost {
 pub struct TrafficPattern {
     /// Who starts an exchange.
     pub initiator: Initiator,
-    /// How many messages per member and interval are responses.
-    pub responses: f64,
+    /// How many messages per member and interval are replies.
+    pub replies: f64,
     /// How many messages per member and interval observers send on their own, whether the member is up or not.
     pub observer_initiated: f64,
     /// How the traffic changes when something happens.
@@ -118,7 +118,7 @@ impl TrafficPattern {
     /// Members send heartbeats to each other, and nothing else.
     pub const HEARTBEATS_ONLY: TrafficPattern = TrafficPattern {
         initiator: Initiator::Peer,
-        responses: 0.0,
+        replies: 0.0,
         observer_initiated: 0.0,
         on_events: EventTraffic::Nothing,
         received_per_observer: None,
@@ -130,10 +130,10 @@ impl TrafficPattern {
 pub enum WaitsFor {
     /// Nothing: a heartbeat is complete when it is sent.
     Nothing,
-    /// For the response, at most this long.
-    Response(Span),
-    /// For the whole response timeout, even if the response comes sooner.
-    ResponseTimeout(Span),
+    /// For the reply, at most this long.
+    Reply(Span),
+    /// For the whole reply timeout, even if the reply comes sooner.
+    ReplyTimeout(Span),
     /// The formulas do not cover this topology.
     Unknown,
 }
@@ -174,7 +174,7 @@ pub enum DetectionModel {
         max: Span,
         /// The number of followers.
         followers: u32,
-        /// Whether followers also probe the leader. Then only its responses count.
+        /// Whether followers also probe the leader. Then only its replies count.
         also_probe: bool,
     },
     /// There is no formula, for this reason.

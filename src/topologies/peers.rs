@@ -35,7 +35,7 @@ crate::table! {
         direction: HeartbeatDirection = default(HeartbeatDirection::Push),
         /// How many observers must declare a node dead before it is dead for the cluster.
         quorum: Quorum = default::<u32>(1).at_least(1) => Quorum::of(quorum, context),
-        /// How long an observer waits for a response; at most `interval`. Only with `"pull"`.
+        /// How long an observer waits for a reply; at most `interval`. Only with `"pull"`.
         probe_timeout: Option<Span> = optional::<Span>().above(0).or("`\"1s\"`, at most `interval`")
             => (direction == HeartbeatDirection::Pull)
                 .then_some(probe_timeout.unwrap_or(Span::SECOND.min(heartbeat_schedule.interval))),
@@ -92,7 +92,7 @@ pub enum Message {
     Heartbeat,
     /// Asks whether a node is alive.
     Request,
-    /// The response to the request that was sent at this time.
+    /// The reply to the request that was sent at this time.
     Reply(Time),
     /// An observer has changed or repeats its opinion.
     Vote(Vote),
@@ -103,7 +103,7 @@ pub enum Message {
 pub enum Timer {
     /// The next heartbeats or probes are due.
     Heartbeat(DueTime),
-    /// Responses to the requests that were sent at this time are late.
+    /// Replies to the requests that were sent at this time are late.
     ProbeTimeout(Time),
     /// Votes must be repeated.
     RefreshVotes,
@@ -180,7 +180,7 @@ impl Peers {
             context.send(self.subject(state, me, number), Message::Request);
             state.probes[number as usize].open(now);
         }
-        // A response exactly at the timeout is still in time.
+        // A reply exactly at the timeout is still in time.
         context.wake_at((now + timeout).just_after(), Timer::ProbeTimeout(now));
     }
 
@@ -285,7 +285,7 @@ impl Topology for Peers {
                 for number in 0..self.observers_per_member() {
                     let subject = self.subject(state, me, number);
                     if self.close_probe(state, me, subject, requested_at) {
-                        context.response_missed(subject, since);
+                        context.reply_missed(subject, since);
                     }
                 }
                 self.heartbeat_schedule.on_completed(context, me, Timer::Heartbeat);
@@ -311,7 +311,7 @@ impl Topology for Peers {
             Message::Request => context.send(from, Message::Reply(sent)),
             Message::Reply(requested_at) => {
                 if self.close_probe(state, context.me(), from, requested_at) {
-                    context.response_received(from, requested_at, sent);
+                    context.reply_received(from, requested_at, sent);
                 }
             }
             Message::Vote(vote) => {
@@ -345,7 +345,7 @@ impl Topology for Peers {
         message: Message,
     ) {
         if matches!(message, Message::Request) && self.close_probe(state, context.me(), to, requested_at) {
-            context.response_missed(to, context.now());
+            context.reply_missed(to, context.now());
         }
     }
 
@@ -372,7 +372,7 @@ impl Topology for Peers {
             (Self::message_kind(&Message::Reply(view.now)), probe_timeout + Span::NANOSECOND);
         view.state.probes.iter().zip(&*receivers).all(is_settled).then(|| Exchange {
             kind: Self::message_kind(&Message::Request),
-            reply: Some(Reply { kind, meaning: ReplyMeaning::Response, timeout: Some(timeout) }),
+            reply: Some(Reply { kind, meaning: ReplyMeaning::Reply, timeout: Some(timeout) }),
             interval_start: self.heartbeat_schedule.interval_start(IntervalStart::AfterSending(timeout)),
             ..exchange
         })
@@ -394,15 +394,15 @@ impl Predictable for Peers {
             true => EventTraffic::More("observers exchange votes"),
             false => EventTraffic::Nothing,
         };
-        let responses = match self.direction {
+        let replies = match self.direction {
             HeartbeatDirection::Push => 0.0,
             HeartbeatDirection::Pull => f64::from(observers),
         };
         TopologyModel {
             has_single_observer: observers == 1,
             probe_timeout: self.probe_timeout,
-            next_heartbeat_waits_for: self.probe_timeout.map_or(WaitsFor::Nothing, WaitsFor::ResponseTimeout),
-            traffic: Some(TrafficPattern { responses, on_events, ..TrafficPattern::HEARTBEATS_ONLY }),
+            next_heartbeat_waits_for: self.probe_timeout.map_or(WaitsFor::Nothing, WaitsFor::ReplyTimeout),
+            traffic: Some(TrafficPattern { replies, on_events, ..TrafficPattern::HEARTBEATS_ONLY }),
             detection: DetectionModel::Observers {
                 observers,
                 quorum: self.quorum.size,

@@ -1,6 +1,6 @@
-//! The monitors probe each member, and the member responds.
+//! The monitors probe each member, and the member replies.
 //!
-//! This needs twice as many messages as heartbeats that members push. But the monitor knows which response is
+//! This needs twice as many messages as heartbeats that members push. But the monitor knows which reply is
 //! missing, and it detects a crashed process at once if the host refuses the connection.
 
 #[cfg(test)]
@@ -22,26 +22,26 @@ use crate::units::time::{Span, Time};
 use crate::engine::traits::{Context, Opinion, Properties, Topology};
 
 crate::table! {
-    /// Monitors probe each node, and the node responds.
+    /// Monitors probe each node, and the node replies.
     pub struct Pull(context: TopologyReadContext<'_>) {
         #[serde(flatten)]
         heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
         #[serde(flatten)]
         monitors: Monitors,
-        /// How long a monitor waits for a response. Later ones are ignored.
+        /// How long a monitor waits for a reply. Later ones are ignored.
         probe_timeout: Span = optional::<Span>().above(0).or("`\"1s\"`, at most `interval`")
             => probe_timeout.unwrap_or(Span::SECOND.min(heartbeat_schedule.interval)),
-        /// Which part of a node responds. The application may hang.
+        /// Which part of a node replies. The application may hang.
         answered_by: ProbeDepth = default(ProbeDepth::Process),
     }
     check Pull::check;
 }
 
-/// Who responds to a probe.
+/// Who replies to a probe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ProbeDepth {
-    /// A thread of the process that does nothing else. It responds even if the application hangs.
+    /// A thread of the process that does nothing else. It replies even if the application hangs.
     Process,
     /// The application, so that a hanging application is detected.
     Application,
@@ -76,7 +76,7 @@ impl Prober {
 pub enum Message {
     /// Asks whether a node is alive.
     ProbeRequest(ProbeDepth),
-    /// The response to the probe that was sent at this time.
+    /// The reply to the probe that was sent at this time.
     ProbeReply(Time),
     /// About votes and roles of monitors.
     Monitor(MonitorMessage),
@@ -87,7 +87,7 @@ pub enum Message {
 pub enum Timer {
     /// The next probe of this node is due.
     Probe(NodeId, DueTime),
-    /// The response of this node to the probe that was sent at this time is late.
+    /// The reply of this node to the probe that was sent at this time is late.
     ProbeTimeout(NodeId, Time),
     /// The timer of `Monitors`.
     Monitor,
@@ -118,7 +118,7 @@ impl Pull {
         let (now, number) = (context.now(), prober.number_of(member));
         prober.probes[number].open(now);
         context.send(member, Message::ProbeRequest(self.answered_by));
-        // A response exactly at the timeout is still in time.
+        // A reply exactly at the timeout is still in time.
         context.wake_at((now + self.probe_timeout).just_after(), Timer::ProbeTimeout(member, now));
     }
 
@@ -254,7 +254,7 @@ impl Topology for Pull {
             Timer::ProbeTimeout(member, requested_at) => {
                 let end = requested_at + self.probe_timeout;
                 if self.close_probe(prober, context, member, (requested_at, end)) {
-                    context.response_missed(member, end);
+                    context.reply_missed(member, end);
                 }
             }
             Timer::Monitor => {
@@ -280,7 +280,7 @@ impl Topology for Pull {
             (Message::ProbeReply(requested_at), Some(prober)) => {
                 let now = context.now();
                 if self.close_probe(prober, context, from, (requested_at, now)) {
-                    context.response_received(from, requested_at, sent);
+                    context.reply_received(from, requested_at, sent);
                 }
             }
             (Message::Monitor(message), Some(prober)) => {
@@ -315,7 +315,7 @@ impl Topology for Pull {
         let (Message::ProbeRequest(_), Some(prober)) = (message, state) else { return };
         let now = context.now();
         if self.close_probe(prober, context, to, (requested_at, now)) {
-            context.response_missed(to, now);
+            context.reply_missed(to, now);
         }
     }
 
@@ -333,7 +333,7 @@ impl Topology for Pull {
         receivers.push(subject);
         let kind = Self::message_kind(&Message::ProbeReply(view.now));
         Some(Exchange {
-            reply: Some(Reply { kind, meaning: ReplyMeaning::Response, timeout: Some(self.probe_timeout) }),
+            reply: Some(Reply { kind, meaning: ReplyMeaning::Reply, timeout: Some(self.probe_timeout) }),
             shares_links: self.monitors.are_watched(),
             interval_start: self.heartbeat_schedule.interval_start(IntervalStart::Reply),
             ..self.heartbeat_schedule.exchange(schedule_owner(view.me, subject), due_time)
@@ -360,7 +360,7 @@ impl Predictable for Pull {
         TopologyModel {
             has_single_observer: self.monitors.active_count() == 1 && !self.monitors.are_watched(),
             probe_timeout: Some(self.probe_timeout),
-            next_heartbeat_waits_for: WaitsFor::Response(self.probe_timeout),
+            next_heartbeat_waits_for: WaitsFor::Reply(self.probe_timeout),
             traffic: Some(self.traffic_pattern(cluster)),
             detection: self.monitors.detection_model(true),
             ..TopologyModel::new(self.heartbeat_schedule, self.cost(cluster))
@@ -390,13 +390,13 @@ impl Pull {
     }
 
     fn traffic_pattern(&self, cluster: Cluster) -> TrafficPattern {
-        let responses = self.monitors.watches_per_member();
+        let replies = self.monitors.watches_per_member();
         let traffic = self.monitors.traffic_pattern(cluster, Initiator::Observer);
         if !self.monitors.are_watched() {
-            return TrafficPattern { responses, ..traffic };
+            return TrafficPattern { replies, ..traffic };
         }
         TrafficPattern {
-            responses,
+            replies,
             received_per_observer: traffic.received_per_observer.map(|messages| 2.0 * messages),
             on_events: EventTraffic::Other("members also probe the monitors, but only while they are up"),
             ..traffic

@@ -89,9 +89,9 @@ impl<T: Topology> Context<T> for Recorder<T::PayloadItem> {
         self.record(format!("heartbeat from {}, sent {sent}", self.cluster.name(subject)));
     }
 
-    fn response_received(&mut self, subject: NodeId, requested_at: Time, sent: Time) {
+    fn reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time) {
         self.record(format!(
-            "response from {}, requested {requested_at}, sent {sent}",
+            "reply from {}, requested {requested_at}, sent {sent}",
             self.cluster.name(subject)
         ));
     }
@@ -100,8 +100,8 @@ impl<T: Topology> Context<T> for Recorder<T::PayloadItem> {
         self.record(format!("next heartbeat from {} {period} after {sent}", self.cluster.name(subject)));
     }
 
-    fn response_missed(&mut self, subject: NodeId, since: Time) {
-        self.record(format!("no response from {} since {since}", self.cluster.name(subject)));
+    fn reply_missed(&mut self, subject: NodeId, since: Time) {
+        self.record(format!("no reply from {} since {since}", self.cluster.name(subject)));
     }
 
     fn store_payload(&mut self, items: &[T::PayloadItem]) -> PayloadId {

@@ -266,7 +266,7 @@ impl Predictable for Swim {
             // An ack counts until the probe ends after one interval.
             probe_timeout: Some(self.heartbeat_schedule.interval),
             traffic: Some(TrafficPattern {
-                responses: cost.messages / 2.0,
+                replies: cost.messages / 2.0,
                 on_events: EventTraffic::More(
                     "a late ack causes indirect probes, and gossip spreads each change",
                 ),

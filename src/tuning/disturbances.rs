@@ -172,7 +172,7 @@ impl Disturbances {
     fn add_log(&mut self, log: &Replay) {
         let of_kind = |kind| log.events.iter().filter(move |event| event.kind == kind);
         // The start of a slow period makes a heartbeat late, just as a pause does.
-        for kind in [ReplayKind::Outage, ReplayKind::Pause, ReplayKind::Delay] {
+        for kind in [ReplayKind::Outage, ReplayKind::Pause, ReplayKind::Latency] {
             let mut events: Vec<&ReplayEvent> = of_kind(kind).collect();
             sort_by_number(&mut events, |event| -length(event));
             let usual_length = events.get(MAX_RARE_EVENTS).map_or(0.0, |event| length(event));
@@ -211,7 +211,7 @@ impl Disturbances {
 
 /// How long an event silences a node.
 fn length(event: &ReplayEvent) -> f64 {
-    event.delay.unwrap_or(event.r#for).seconds()
+    event.latency.unwrap_or(event.r#for).seconds()
 }
 
 fn describe(event: &ReplayEvent) -> String {
@@ -279,7 +279,7 @@ impl Latencies {
             let FaultConfig::Replay(log) = fault else { continue };
             let share = |event: &ReplayEvent| event.r#for.seconds() / log.period.seconds();
             slow.extend(
-                log.events.iter().filter_map(|event| Some((median + event.delay?.seconds(), share(event)))),
+                log.events.iter().filter_map(|event| Some((median + event.latency?.seconds(), share(event)))),
             );
         }
         sort_by_number(&mut slow, |period| -period.0);

@@ -61,7 +61,7 @@ impl Risks {
     pub(super) fn of(scenario: &Scenario, watch: Watch) -> Option<Risks> {
         let (topology, cluster) = (scenario.topology_model(), scenario.cluster());
         let (members, others) = (f64::from(cluster.members), f64::from(cluster.members - 1));
-        let watch = watch.shortened(longest_delay(scenario)?);
+        let watch = watch.shortened(longest_latency(scenario)?);
         let exposure = |watch, count, longer| Exposure {
             watch,
             count,
@@ -123,11 +123,11 @@ impl Risks {
             }
             DetectionModel::Unknown(_) => {
                 // Gossip: an update reaches most members after some rounds, and misses a share of the rest in each further
-                // one (Pittel 1987). Responses reach the last members faster.
+                // one (Pittel 1987). Replies reach the last members faster.
                 let tables = topology.cost.tables.max(1.0);
-                let has_responses = topology.traffic.is_some_and(|traffic| traffic.responses > 0.0);
+                let has_replies = topology.traffic.is_some_and(|traffic| traffic.replies > 0.0);
                 risks.watch = watch.shortened(gossip_time(&topology, members));
-                risks.protocol_loss = libm::exp(-tables * if has_responses { 2.0 } else { 1.0 });
+                risks.protocol_loss = libm::exp(-tables * if has_replies { 2.0 } else { 1.0 });
                 risks.pairs *= others;
                 risks.exposures.push(exposure(risks.watch, members, watch.gap));
                 exposure(watch, members * others, watch.gap)
@@ -259,7 +259,7 @@ impl Risks {
 }
 
 /// How much jitter and a receive queue can delay a heartbeat; `None` if the queue overflows.
-fn longest_delay(scenario: &Scenario) -> Option<f64> {
+fn longest_latency(scenario: &Scenario) -> Option<f64> {
     /// With a higher load, short bursts fill the queue.
     const MAX_LOAD: f64 = 0.8;
     let topology = scenario.topology_model();

@@ -111,7 +111,7 @@ impl DetectionGoal {
     }
 
     /// What is limited, as the user writes it: `p99`, `majority mean`.
-    pub fn measure(&self) -> String {
+    pub fn label(&self) -> String {
         let words = [word_for(self.detected_by, &OBSERVERS), word_for(self.statistic, &STATISTICS)];
         words.join(" ").trim_start().to_owned()
     }
@@ -158,7 +158,7 @@ impl FalsePositivesGoal {
 
 impl fmt::Display for DetectionGoal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} < {}", self.measure(), self.limit)
+        write!(f, "{} < {}", self.label(), self.limit)
     }
 }
 

@@ -33,7 +33,7 @@ pub struct Reconstruction {
 /// The false positive that is nearest to the alarm.
 pub struct Reproduction {
     /// The run that contains it.
-    pub replication: u32,
+    pub run: u32,
     /// The outcome of this run.
     pub outcome: Outcome,
     /// The first wrong opinion about the node.
@@ -95,8 +95,7 @@ impl Reconstruction {
         let all = (0..)
             .zip(&outcomes)
             .flat_map(|(run, outcome)| opinions(outcome).map(move |opinion| (run, *opinion)));
-        let Some((replication, nearest)) = all.min_by(|(_, a), (_, b)| distance(a).total_cmp(&distance(b)))
-        else {
+        let Some((run, nearest)) = all.min_by(|(_, a), (_, b)| distance(a).total_cmp(&distance(b))) else {
             return Ok(None);
         };
         // In other runs, the same events have their effect a little earlier or later.
@@ -108,12 +107,12 @@ impl Reconstruction {
             is_cut_off || opinions(outcome).any(|other| is_same(&other))
         };
         let affected_runs = outcomes.iter().filter(|outcome| is_affected(outcome)).count();
-        let outcome = outcomes.swap_remove(replication as usize);
+        let outcome = outcomes.swap_remove(run as usize);
         let overlapping = opinions(&outcome).filter(|other| other.end >= nearest.start);
         let wrong_opinion = *overlapping.min_by_key(|other| other.start).unwrap_or(&nearest);
         let remedy =
             self.shortest_timeout(runs, (nearest.end + slack).since_start(), &is_affected, control)?;
-        Ok(Some(Reproduction { replication, outcome, wrong_opinion, affected_runs, remedy }))
+        Ok(Some(Reproduction { run, outcome, wrong_opinion, affected_runs, remedy }))
     }
 
     /// Raises the timeout for one run after the other, so that most runs are simulated only once or twice.

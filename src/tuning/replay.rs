@@ -9,7 +9,7 @@ const PHASES: f64 = 32.0;
 /// A series is combined with at most this many single losses.
 const MAX_LOSSES: usize = 3;
 
-/// The rate of wrong declarations by events that follow each other closely, per second. All other heartbeats are lost
+/// The rate of wrong verdicts by events that follow each other closely, per second. All other heartbeats are lost
 /// with the probability `loss`.
 pub(super) fn rate_of_series(log: &Replay, watch: &Watch, loss: f64) -> f64 {
     let mut silences = 0.0;
@@ -66,8 +66,8 @@ fn arrival(series: &[ReplayEvent], watch: &Watch, due: f64) -> Option<f64> {
             .filter(|event| time < end(event))
     };
     let sent = during(ReplayKind::Pause, due).map_or(due, end);
-    let arrived =
-        sent + during(ReplayKind::Delay, sent).and_then(|event| event.delay).unwrap_or_default().seconds();
+    let arrived = sent
+        + during(ReplayKind::Latency, sent).and_then(|event| event.latency).unwrap_or_default().seconds();
     let is_in_time = watch.probe_timeout.is_none_or(|timeout| arrived - due <= timeout);
     (is_in_time && during(ReplayKind::Outage, sent).is_none()).then_some(arrived)
 }

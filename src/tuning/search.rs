@@ -307,7 +307,7 @@ impl Tuner {
 
     fn prepare(&self, position: usize, setting: Setting) -> Option<Trial> {
         let watch = Watch::of(&setting.scenario)?;
-        // Real processes respond more slowly than networks, so a probe never gets much less time than it had.
+        // Real processes reply more slowly than networks, so a probe never gets much less time than it had.
         let usual = self.settings.current.heartbeat_timing().probe_timeout.unwrap_or_default().seconds();
         if watch.probe_timeout.is_some_and(|timeout| timeout < usual.min(watch.gap / 4.0)) {
             return None;

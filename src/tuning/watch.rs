@@ -30,13 +30,13 @@ pub(super) struct Watch {
     pub mean_gap: f64,
     /// The timeout as people state it, without the wait for a check.
     pub nominal_timeout: Span,
-    /// The shortest time from the last heartbeat to the declaration.
+    /// The shortest time from the last heartbeat to the verdict.
     pub timeout: f64,
-    /// The declaration is later by a random time up to this, for example until the next check.
+    /// The verdict is later by a random time up to this, for example until the next check.
     pub wait: f64,
-    /// How many messages a heartbeat needs: two if it is a response.
+    /// How many messages a heartbeat needs: two if it is a reply.
     pub trips: f64,
-    /// After this time, a response is ignored.
+    /// After this time, a reply is ignored.
     pub probe_timeout: Option<f64>,
     /// Whether a node sends a heartbeat as soon as its pause ends.
     pub catches_up: bool,
@@ -55,14 +55,14 @@ impl Watch {
         let longest = if is_fixed_delay { schedule.interval_range().1.seconds() } else { interval };
         let (gap, retry_gap) = match (topology.next_heartbeat_waits_for, topology.probe_timeout) {
             _ if !is_fixed_delay => (interval, interval),
-            (WaitsFor::Response(timeout), None) => (longest, timeout.seconds()),
-            (WaitsFor::Response(timeout), Some(_)) => (longest, longest + timeout.seconds()),
-            (WaitsFor::ResponseTimeout(timeout), _) => {
+            (WaitsFor::Reply(timeout), None) => (longest, timeout.seconds()),
+            (WaitsFor::Reply(timeout), Some(_)) => (longest, longest + timeout.seconds()),
+            (WaitsFor::ReplyTimeout(timeout), _) => {
                 (longest + timeout.seconds(), longest + timeout.seconds())
             }
             _ => (longest, longest),
         };
-        let is_response = topology.probe_timeout.is_some() || scenario.topology_properties().elects_leader;
+        let is_reply = topology.probe_timeout.is_some() || scenario.topology_properties().elects_leader;
         let mut watch = Watch {
             gap,
             retry_gap,
@@ -74,7 +74,7 @@ impl Watch {
             nominal_timeout: Span::ZERO,
             timeout: 0.0,
             wait: 0.0,
-            trips: if is_response { 2.0 } else { 1.0 },
+            trips: if is_reply { 2.0 } else { 1.0 },
             probe_timeout: topology.probe_timeout.map(Span::seconds),
             catches_up: topology.probe_timeout.is_none() && schedule.catch_up != MissedTimers::None,
             starts_on_arrival: scenario.detector.timestamp != HeartbeatTimestamp::Sent
@@ -119,7 +119,7 @@ impl Watch {
         Watch { timeout: self.timeout - delay, ..self }
     }
 
-    /// The time until which a heartbeat certainly prevents the declaration.
+    /// The time until which a heartbeat certainly prevents the verdict.
     pub(super) fn deadline(&self) -> f64 {
         self.timeout - TIMER_ERROR * self.probe_timeout.map_or(self.gap, |timeout| timeout.min(self.gap))
     }
@@ -130,23 +130,23 @@ impl Watch {
     }
 
     /// The mean of a rate over the wait. Each part of the wait counts with its shortest time.
-    fn mean(&self, rate: impl Fn(&Watch) -> Chance) -> Chance {
+    fn mean(&self, rate: impl Fn(&Watch) -> ByRarity) -> ByRarity {
         let parts = if self.wait > 0.0 { 8 } else { 1 };
         let part = |number: u32| {
             let mut watch = self.shortened(-self.wait * f64::from(number) / f64::from(parts));
             watch.retry_gap *= (watch.heartbeats() as f64 / MAX_HEARTBEATS).ceil().max(1.0);
-            if watch.heartbeats() == 0 { Chance::of(1.0) } else { rate(&watch) }
+            if watch.heartbeats() == 0 { ByRarity::of(1.0) } else { rate(&watch) }
         };
-        (0..parts).map(part).sum::<Chance>() * (1.0 / f64::from(parts) / self.gap)
+        (0..parts).map(part).sum::<ByRarity>() * (1.0 / f64::from(parts) / self.gap)
     }
 
-    /// The rate of wrong declarations that one outage or pause causes by itself, if each is `longer`.
+    /// The rate of wrong verdicts that one outage or pause causes by itself, if each is `longer`.
     pub(super) fn rate_of_single_events(
         &self,
         network: &Disturbances,
         sources: &[&Source],
         longer: f64,
-    ) -> Chance {
+    ) -> ByRarity {
         self.mean(|watch| {
             let silence = TimeToDeadline::new(watch, network, sources);
             let all = silence.span_of(watch.heartbeats()) - longer;
@@ -155,13 +155,13 @@ impl Watch {
         })
     }
 
-    /// The rate of all wrong declarations. `loss` is the probability that a message is lost.
-    pub(super) fn rate(&self, network: &Disturbances, sources: &[&Source], loss: f64) -> Chance {
+    /// The rate of all wrong verdicts. `loss` is the probability that a message is lost.
+    pub(super) fn rate(&self, network: &Disturbances, sources: &[&Source], loss: f64) -> ByRarity {
         self.mean(|watch| {
             let silence = TimeToDeadline::new(watch, network, sources);
             silence.all_heartbeats_fail(loss)
                 + silence.pause_ends_in_outage()
-                + Chance::of(silence.retransmissions_fail(loss))
+                + ByRarity::of(silence.retransmissions_fail(loss))
         })
     }
 }
@@ -187,16 +187,16 @@ impl<'a> TimeToDeadline<'a> {
     }
 
     /// The probability that one event destroys all heartbeats of a time span.
-    fn outage(&self, span: f64) -> Chance {
-        let response = self.watch.probe_timeout.map_or(0.0, |timeout| timeout.min(self.rest));
+    fn outage(&self, span: f64) -> ByRarity {
+        let reply = self.watch.probe_timeout.map_or(0.0, |timeout| timeout.min(self.rest));
         let travel = self.watch.trips * self.network.latency.usual();
         let covers = |source: &&Source| match (source.is_pause, self.network.retransmission) {
-            (true, _) if self.watch.catches_up => Chance::default(),
-            (true, _) => Chance::of_covering(source, (span + response - travel).max(0.0)),
-            (false, None) => Chance::of_covering(source, span - travel),
+            (true, _) if self.watch.catches_up => ByRarity::default(),
+            (true, _) => ByRarity::of_covering(source, (span + reply - travel).max(0.0)),
+            (false, None) => ByRarity::of_covering(source, span - travel),
             // TCP doubles its wait after each attempt, so it resumes after up to twice the length of the outage.
             (false, Some(first)) => {
-                Chance::of_covering(source, (span + response - first) / 2.0 - travel) * 2.0
+                ByRarity::of_covering(source, (span + reply - first) / 2.0 - travel) * 2.0
             }
         };
         self.sources.iter().map(covers).sum()
@@ -208,10 +208,10 @@ impl<'a> TimeToDeadline<'a> {
     }
 
     /// The probability that one pause postpones all heartbeats of a time span.
-    fn pause(&self, span: f64) -> Chance {
+    fn pause(&self, span: f64) -> ByRarity {
         let [fast, .., slow] = self.network.latency.typical;
         let later = if self.watch.starts_on_arrival { 2.0 * (slow - fast) } else { slow };
-        self.pauses().map(|source| Chance::of_covering(source, span - later)).sum()
+        self.pauses().map(|source| ByRarity::of_covering(source, span - later)).sum()
     }
 
     /// The probability that a heartbeat is too late if it is sent this long before the deadline.
@@ -226,28 +226,28 @@ impl<'a> TimeToDeadline<'a> {
     }
 
     /// The probability that all heartbeats fail. It is calculated backwards from the deadline.
-    fn all_heartbeats_fail(&self, loss: f64) -> Chance {
+    fn all_heartbeats_fail(&self, loss: f64) -> ByRarity {
         let (watch, count) = (self.watch, self.watch.heartbeats());
         let lost = |loss: f64| 1.0 - libm::pow(1.0 - loss.min(1.0), watch.trips);
-        let catch_up_fails = Chance::of(lost(loss)) + self.outage(0.0);
+        let catch_up_fails = ByRarity::of(lost(loss)) + self.outage(0.0);
         // For 1, 2, … heartbeats: an outage covers them, a pause covers them, a pause covers them and the deadline.
-        let coverage = |earlier: f64| -> Vec<[Chance; 3]> {
+        let coverage = |earlier: f64| -> Vec<[ByRarity; 3]> {
             let spans = (1..=count).map(|heartbeats| self.span_of(heartbeats) + earlier);
             spans.map(|span| [self.outage(span), self.pause(span), self.pause(span + self.rest)]).collect()
         };
         let at_any_time = coverage(0.0);
-        let starting_within = |gap: f64| -> Vec<[Chance; 3]> {
+        let starting_within = |gap: f64| -> Vec<[ByRarity; 3]> {
             let both = at_any_time.iter().zip(coverage(gap));
             both.map(|(all, earlier)| std::array::from_fn(|kind| all[kind].minus(earlier[kind]))).collect()
         };
         let (after_failure, after_arrival) = (starting_within(watch.retry_gap), starting_within(watch.gap));
         // The probability that the last 0, 1, 2, … heartbeats fail, after a single failure and after an outage.
-        let (mut after_single, mut after_outage) = (vec![Chance::of(1.0)], vec![Chance::of(1.0)]);
+        let (mut after_single, mut after_outage) = (vec![ByRarity::of(1.0)], vec![ByRarity::of(1.0)]);
         for left in 1..=count {
             let is_first = left == count;
             let loss = if is_first { loss } else { loss.max(self.network.loss_in_burst) };
             let single = (lost(loss) + self.late(self.span_of(left) + self.rest)).min(1.0);
-            let all_fail = |coverage: &[[Chance; 3]]| {
+            let all_fail = |coverage: &[[ByRarity; 3]]| {
                 let [outage, pause, long_pause] = coverage[left - 1];
                 let shorter_events = (1..left).map(|covered| {
                     let [outage, pause] =
@@ -267,12 +267,13 @@ impl<'a> TimeToDeadline<'a> {
     }
 
     /// The probability that a pause postpones the first heartbeat into an outage that destroys all others.
-    fn pause_ends_in_outage(&self) -> Chance {
+    fn pause_ends_in_outage(&self) -> ByRarity {
         const STEPS: u32 = 32;
         let all = self.span_of(self.watch.heartbeats());
         let of_source = |source: &&Source| {
             let postponed = |time| {
-                Chance::of_covering(source, time).minus(Chance::of_covering(source, time + self.watch.gap))
+                ByRarity::of_covering(source, time)
+                    .minus(ByRarity::of_covering(source, time + self.watch.gap))
             };
             // Most pauses are short, so the first steps are the smallest.
             let time =
@@ -297,28 +298,28 @@ impl<'a> TimeToDeadline<'a> {
 
 /// A probability or a rate, divided by whether a rare event of a log is involved. Products leave out two rare events.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Chance {
+pub(super) struct ByRarity {
     pub frequent: f64,
     pub rare: f64,
 }
 
-impl Chance {
-    fn of(frequent: f64) -> Chance {
-        Chance { frequent, rare: 0.0 }
+impl ByRarity {
+    fn of(frequent: f64) -> ByRarity {
+        ByRarity { frequent, rare: 0.0 }
     }
 
-    fn of_covering(source: &Source, span: f64) -> Chance {
+    fn of_covering(source: &Source, span: f64) -> ByRarity {
         let chance = source.covers(span);
-        if source.is_rare { Chance { frequent: 0.0, rare: chance } } else { Chance::of(chance) }
+        if source.is_rare { ByRarity { frequent: 0.0, rare: chance } } else { ByRarity::of(chance) }
     }
 
-    fn capped(self) -> Chance {
-        Chance { frequent: self.frequent.min(1.0), rare: self.rare.min(1.0) }
+    fn capped(self) -> ByRarity {
+        ByRarity { frequent: self.frequent.min(1.0), rare: self.rare.min(1.0) }
     }
 
     /// The difference, but at least zero.
-    pub(super) fn minus(self, other: Chance) -> Chance {
-        Chance {
+    pub(super) fn minus(self, other: ByRarity) -> ByRarity {
+        ByRarity {
             frequent: (self.frequent - other.frequent).max(0.0),
             rare: (self.rare - other.rare).max(0.0),
         }
@@ -329,35 +330,35 @@ impl Chance {
     }
 }
 
-impl Add for Chance {
-    type Output = Chance;
+impl Add for ByRarity {
+    type Output = ByRarity;
 
-    fn add(self, other: Chance) -> Chance {
-        Chance { frequent: self.frequent + other.frequent, rare: self.rare + other.rare }
+    fn add(self, other: ByRarity) -> ByRarity {
+        ByRarity { frequent: self.frequent + other.frequent, rare: self.rare + other.rare }
     }
 }
 
-impl Mul for Chance {
-    type Output = Chance;
+impl Mul for ByRarity {
+    type Output = ByRarity;
 
-    fn mul(self, other: Chance) -> Chance {
-        Chance {
+    fn mul(self, other: ByRarity) -> ByRarity {
+        ByRarity {
             frequent: self.frequent * other.frequent,
             rare: self.frequent * other.rare + self.rare * other.frequent,
         }
     }
 }
 
-impl Mul<f64> for Chance {
-    type Output = Chance;
+impl Mul<f64> for ByRarity {
+    type Output = ByRarity;
 
-    fn mul(self, factor: f64) -> Chance {
-        self * Chance::of(factor)
+    fn mul(self, factor: f64) -> ByRarity {
+        self * ByRarity::of(factor)
     }
 }
 
-impl Sum for Chance {
-    fn sum<I: Iterator<Item = Chance>>(chances: I) -> Chance {
-        chances.fold(Chance::default(), Add::add)
+impl Sum for ByRarity {
+    fn sum<I: Iterator<Item = ByRarity>>(chances: I) -> ByRarity {
+        chances.fold(ByRarity::default(), Add::add)
     }
 }

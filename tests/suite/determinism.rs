@@ -1,4 +1,4 @@
-//! The same scenario and seed give the same results on any number of threads and with any number of replications.
+//! The same scenario and seed give the same results on any number of threads and with any number of runs.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -103,7 +103,7 @@ fn each_seed_gives_another_result() {
 }
 
 #[test]
-fn a_replication_does_not_depend_on_the_number_of_replications() {
+fn a_run_does_not_depend_on_the_number_of_runs() {
     let folder = scratch("determinism-replications");
     let few = results(&folder, "few", &["--replications", "3"]);
     let many = results(&folder, "many", &[]);
@@ -113,7 +113,7 @@ fn a_replication_does_not_depend_on_the_number_of_replications() {
     }
     let runs = CsvTable::read(&folder.join("many"), "runs.csv");
     let digests = runs.column("digest");
-    assert!(digests[1..].iter().all(|digest| *digest != digests[0]), "each replication differs: {digests:?}");
+    assert!(digests[1..].iter().all(|digest| *digest != digests[0]), "each run differs: {digests:?}");
 }
 
 #[test]
@@ -123,7 +123,7 @@ fn crashes_do_not_depend_on_topology_detector_and_network() {
         let options = sets.iter().flat_map(|set| ["--set", set]).chain(["--replications", "3"]);
         results(&folder, name, &options.collect::<Vec<_>>());
         let table = CsvTable::read(&folder.join(name), "detections.csv");
-        let columns = ["replication", "node", "crash_s", "restart_s"];
+        let columns = ["run", "node", "crash_s", "restart_s"];
         let mut crashes: Vec<_> =
             table.rows().map(|row| columns.map(|column| row.text(column).to_owned())).collect();
         crashes.sort_unstable();

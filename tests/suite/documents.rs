@@ -6,7 +6,7 @@
 //!   including standard error. A line `…` stands for any number of omitted lines, and ` …` at the end of a line for the rest
 //!   of the line. `\` continues a command on the next line. The exit code must be 0, unless the output contains `error: `.
 //! - **A list of commands** is a code block with the language `sh` and one command on each line. The exit code must be 0, or
-//!   the one in a comment: `# exits with 2`. To save time, simulations have only one replication.
+//!   the one in a comment: `# exits with 2`. To save time, simulations have only one run.
 //! - **In the text**, code that starts with `hbsim ` is a command. In a table, so is the code in a column `run`, where
 //!   `hbsim run` is omitted. A word in capitals or `…` is a placeholder. For such a command, only the options are tested.
 //!   If only a command name is given, it must exist.
@@ -161,7 +161,7 @@ fn test_exit_code(command: &Command, folder: &CommandFolder) -> Option<String> {
         true => folder.run(&command.text.replacen(name, &format!("{name} --replications 1"), 1)),
         false => folder.run(&command.text),
     };
-    // One replication may not be enough to meet an expectation.
+    // One run may not be enough to meet an expectation.
     let is_unmet_expectation =
         is_shortened && output.code == Some(1) && output.stdout.contains("expect not met: ");
     let is_expected = output.code == Some(command.exit_code) || is_unmet_expectation;

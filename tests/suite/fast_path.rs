@@ -5,14 +5,14 @@ use std::ops::Range;
 
 use hbsim::config::{Document, FileLoader};
 use hbsim::engine::rng::{Random, RandomPurpose, RandomStreams};
-use hbsim::engine::simulation::{RunControl, RunResult};
+use hbsim::engine::simulation::{EngineOutput, RunControl};
 use hbsim::runner::ScenarioRunner;
 use hbsim::scenario::{Scenario, built_in};
 
 use crate::shared_traffic::DETECTORS;
 
 /// Simulates with and without the fast path, and compares the results. Returns those of the fast path.
-fn compare_both_ways(scenario: &Scenario, description: &str) -> RunResult {
+fn compare_both_ways(scenario: &Scenario, description: &str) -> EngineOutput {
     let [fast, slow] = [false, true].map(|no_fast_path| {
         let control = RunControl { no_fast_path, ..RunControl::default() };
         ScenarioRunner { scenario, by_second: true }.simulate(0, None, &control).expect("nothing stops it")

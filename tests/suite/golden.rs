@@ -8,7 +8,7 @@ use std::path::Path;
 use crate::csv_table::CsvTable;
 use crate::program::{hbsim, project, scratch, utf8};
 
-/// Fewer replications than most scenarios have, so that the test is fast.
+/// Fewer runs than most scenarios have, so that the test is fast.
 const REPLICATIONS: &str = "2";
 
 /// The folders in `scenarios/` whose files are not single scenarios.
@@ -92,7 +92,7 @@ fn built_in_scenarios_give_the_stored_results_and_reports_of_80_columns() {
             utf8(&results),
         ];
         let output = hbsim(&arguments);
-        // With so few replications, an [[expect]] may not be met.
+        // With so few runs, an [[expect]] may not be met.
         assert!(matches!(output.code, Some(0 | 1)), "{name}: {:?} {}", output.code, output.stderr);
         for line in output.stdout.lines() {
             assert!(line.chars().count() <= 80, "{name}: {} columns\n{line}", line.chars().count());

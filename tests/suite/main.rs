@@ -13,7 +13,7 @@ mod documents;
 mod fast_path;
 mod golden;
 mod known_answers;
-mod measures;
+mod metrics;
 mod program;
 mod recommendations;
 mod reports;

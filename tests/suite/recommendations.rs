@@ -21,13 +21,13 @@ fn number(value: &Value) -> f64 {
     value.as_f64().expect("a number")
 }
 
-/// Simulates a system in conditions with changes, and returns a measure.
-fn simulate(system: &str, conditions: &str, changes: &[String], measure: &str) -> Bounds {
+/// Simulates a system in conditions with changes, and returns a metric.
+fn simulate(system: &str, conditions: &str, changes: &[String], metric: &str) -> Bounds {
     let mut document = Document::parse(system, built_in::find(system).expect("a system").text).expect("TOML");
     use_conditions_file(&mut document, "conditions", conditions).expect("TOML");
     changes.iter().for_each(|change| document.set(change).expect("a valid change"));
     let scenario = Scenario::read(&document, Path::new("")).unwrap_or_else(|error| panic!("{error}"));
-    Simulation::new(&scenario).run().estimate(measure).into()
+    Simulation::new(&scenario).run().estimate(metric).into()
 }
 
 /// The false positives of a system in ten runs of this length.

@@ -61,7 +61,7 @@ fn report_of_a_run() {
             "Notice: It is.",
             "The cluster sends ",
             "One run",
-            "Measures",
+            "Metrics",
             "Theory and simulation",
             "All values",
             "digest",

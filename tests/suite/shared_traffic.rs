@@ -56,7 +56,7 @@ pub(crate) const DETECTORS: &[(&str, &str)] = &[
         "kind = 'chen', margin = '2s', check = { every = '1s' }, late_heartbeats = 'count'",
         "confirm_after = '1s'",
     ),
-    ("kind = 'bertier', beta = 1, gamma = 0.2, phi = 6, window = 20", ""),
+    ("kind = 'bertier', phi = 6, window = 20", ""),
     ("kind = 'percentile', timeout = '2s', window = '30s'", "probation = '1s', successes = 2"),
 ];
 
@@ -304,7 +304,7 @@ fn traffic_is_shared_only_if_nothing_but_detector_and_texts_differs() {
         ("cluster.nodes=11", false),
         ("topology.interval=2s", false),
         ("topology.monitors=2", false),
-        ("topology.message_bytes=1000", false),
+        ("topology.catch_up=all", false),
         ("network.loss=0.1", false),
         ("faults=[{ kind = \"crash\", nodes = \"n0\", at = \"1m\" }]", false),
     ] {

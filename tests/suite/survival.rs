@@ -23,7 +23,7 @@ use hbsim::runner::Journal;
 
 use crate::program::{ProgramOutput, command, run, scratch};
 
-/// Three replications of 24 combinations, so the journal has 72 runs.
+/// Three runs of 24 combinations, so the journal has 72 runs.
 const SWEEP: &str = r#"
 name = "small"
 duration = "4m"

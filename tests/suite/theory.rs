@@ -83,7 +83,7 @@ fn agreeing_claims(scenarios: impl IntoIterator<Item = String>) -> usize {
         let json: serde_json::Value =
             serde_json::from_str(&output.stdout).unwrap_or_else(|_| panic!("{text}{}", output.stderr));
         for claim in json["claims"].as_array().expect("a list of claims") {
-            match claim["verdict"].as_str().expect("a verdict") {
+            match claim["agreement"].as_str().expect("a verdict") {
                 "agrees" => agreeing += 1,
                 "cannot tell" => (),
                 _ => disagreements.push(format!("{text}{claim}\n")),

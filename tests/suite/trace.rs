@@ -38,7 +38,8 @@ fn a_trace_contains_all_messages_and_wrong_opinions_of_the_run() {
     for name in ["all-that-goes-wrong", "everybody-pauses", "tcp-by-default", "gossip-both-ways", "probing"] {
         let scenario = format!("tests/data/all-keys/{name}.toml");
         let options = ["--set", "warmup=0s", "--replications", "1", "-q"];
-        let events = parse_lines(&trace(&[&[&scenario[..], "--most", "10000000"][..], &options].concat()));
+        let events =
+            parse_lines(&trace(&[&[&scenario[..], "--max-events", "10000000"][..], &options].concat()));
         let count = |steps: &[&str]| {
             let has_step = |event: &&Value| steps.iter().any(|step| event["step"] == *step);
             events.iter().filter(has_step).count() as f64
@@ -92,7 +93,7 @@ fn options_select_a_time_and_nodes() {
 #[test]
 fn a_trace_with_too_many_events_is_cut_with_a_note() {
     for format in ["json", "perfetto"] {
-        let trace = ["trace", TINY, "--format", format, "--most", "10"];
+        let trace = ["trace", TINY, "--format", format, "--max-events", "10"];
         let output = hbsim_ok(&trace);
         assert!(output.stderr.starts_with("note: the trace contains the first 10 of "), "{}", output.stderr);
         assert!(output.stderr.contains("--from and --until"), "{}", output.stderr);
@@ -112,10 +113,10 @@ fn the_note_suggests_only_options_that_help() {
                     faults = [{ kind = 'partition', isolate = 'n0..n14', at = '20s' }]\n";
     fs::write(&file, scenario).expect("the scenario can be written");
     for (until, limit, has_later_events, max_lines) in [("60s", "200", false, 102), ("61s", "10", true, 12)] {
-        let trace = ["trace", utf8(&file), "--from", "60s", "--until", until, "--most", limit];
+        let trace = ["trace", utf8(&file), "--from", "60s", "--until", until, "--max-events", limit];
         let output = hbsim_ok(&trace);
         assert!(output.stdout.lines().count() <= max_lines, "{}", output.stdout);
-        for words in ["earlier events that describe the state", "--of or --among, or increase --most"] {
+        for words in ["earlier events that describe the state", "--of or --among, or increase --max-events"] {
             assert!(output.stderr.contains(words), "{}", output.stderr);
         }
         for words in ["the first ", "--from"] {
@@ -135,10 +136,10 @@ fn invalid_arguments_are_rejected_with_help() {
         (&["--of", ""], "expected a set of nodes", "--of \"n1\""),
         (&["--from", "17s"], "--from 17s is after the end of the run at 16s", "use an earlier time"),
         (&["--from", "9s", "--until", "8s"], "--until 8s is before --from 9s", "write the earlier time"),
-        (&["--replication", "1"], "there is no replication 1", "--replications"),
+        (&["--run", "1"], "there is no run 1", "--replications"),
         (&["--from", "soon"], "invalid value 'soon'", "--from"),
         (&["--of", "n0", "--among", "n1"], "cannot be used with", "--among"),
-        (&["--most", "0"], "invalid value '0'", "--most"),
+        (&["--max-events", "0"], "invalid value '0'", "--max-events"),
         (&["--format", "xml"], "invalid value 'xml'", "perfetto"),
     ] {
         let output = hbsim(&[&["trace", TINY], arguments].concat());

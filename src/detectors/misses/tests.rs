@@ -1,4 +1,4 @@
-//! Responses and missed probes.
+//! Replies and missed probes.
 
 use super::*;
 use OnSuccess::{Decrement, Reset};
@@ -20,14 +20,14 @@ fn polled(misses: u32, margin: u64, on_success: OnSuccess) -> Misses {
     }
 }
 
-/// The deadline after one probe per second: `+` is a response, `-` a miss, `!` a response after which the node is
+/// The deadline after one probe per second: `+` is a reply, `-` a miss, `!` a reply after which the node is
 /// trusted again. `None` without a deadline.
 fn deadline(detector: &Misses, probes: &str) -> Option<Time> {
     let mut history = detector.start(Time::ZERO);
     for (second, probe) in (1..).zip(probes.chars()) {
         let now = at(second);
         match probe {
-            '-' => detector.response_missed(&mut history, now),
+            '-' => detector.reply_missed(&mut history, now),
             _ => detector.heartbeat_received(
                 &mut history,
                 HeartbeatArrival { sent: now, arrived: now, counts_from: now, exchange_started: now },
@@ -41,7 +41,7 @@ fn deadline(detector: &Misses, probes: &str) -> Option<Time> {
 }
 
 #[test]
-fn a_response_resets_the_misses_or_takes_one_off() {
+fn a_reply_resets_the_misses_or_takes_one_off() {
     for (probes, reset, decrement) in [
         ("", None, None),
         ("--", None, None),
@@ -49,7 +49,7 @@ fn a_response_resets_the_misses_or_takes_one_off() {
         ("--+-", None, None),
         ("--+--", None, Some(5)),
         ("-+-+-+-+-+", None, None),
-        ("+++---", Some(6), Some(6)), // Responses do not add up.
+        ("+++---", Some(6), Some(6)), // Replies do not add up.
         ("-+--+--", None, Some(7)),
         ("--++--", None, None),
     ] {
@@ -61,7 +61,7 @@ fn a_response_resets_the_misses_or_takes_one_off() {
 }
 
 #[test]
-fn one_response_is_enough_after_any_number_of_misses() {
+fn one_reply_is_enough_after_any_number_of_misses() {
     for on_success in [Reset, Decrement] {
         for probes in ["---", "-----------------------------"] {
             let found = deadline(&polled(3, 0, on_success), &format!("{probes}+"));
@@ -110,7 +110,7 @@ fn the_announced_interval_replaces_the_configured_one() {
         detector.next_heartbeat_announced(&mut history, Span::from_secs(period));
         assert_eq!((detector.silent_since(&history), detector.deadline(&history)), (now, at(expected)));
     }
-    let steady = SteadyHeartbeats { interval, mean_delay: 0.0, delay_deviation: 0.0, loss: 0.0 };
+    let steady = SteadyHeartbeats { interval, mean_latency: 0.0, latency_deviation: 0.0, loss: 0.0 };
     let silence = detector.time_to_suspicion(&steady).expect("it is known");
     assert_eq!((silence.min, silence.max), (Span::from_secs(13), Span::from_secs(19)));
 }

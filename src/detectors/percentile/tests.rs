@@ -122,10 +122,10 @@ fn only_latencies_within_the_window_count() {
 fn the_round_trip_counts_where_nodes_are_probed() {
     let detector = Percentile { hold: Span::ZERO, ..minutely() };
     let mut history = detector.start(at(0));
-    let response = heartbeat(10.0, 20);
+    let reply = heartbeat(10.0, 20);
     detector.heartbeat_received(
         &mut history,
-        HeartbeatArrival { exchange_started: heartbeat(10.0, 60).sent, ..response },
+        HeartbeatArrival { exchange_started: heartbeat(10.0, 60).sent, ..reply },
     );
     assert_eq!(history.latencies.quantile(0.5), 60_000_000);
 }

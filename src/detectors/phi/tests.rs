@@ -201,8 +201,8 @@ fn no_memory_is_needed_before_the_first_heartbeat() {
 fn the_timeout_without_faults_is_known_in_advance() {
     let steady = |deviation, loss| SteadyHeartbeats {
         interval: Span::SECOND,
-        mean_delay: 0.05,
-        delay_deviation: deviation,
+        mean_latency: 0.05,
+        latency_deviation: deviation,
         loss,
     };
     let z = Model::Normal.factor(8.0);

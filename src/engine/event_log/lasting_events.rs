@@ -1,4 +1,4 @@
-//! Events whose effects last: faults, opinions, declarations and roles.
+//! Events whose effects last: faults, opinions, verdicts and roles.
 
 use std::collections::BTreeMap;
 
@@ -16,11 +16,11 @@ enum State {
     ElectionRole,
     /// The opinion about this subject.
     Opinion(NodeId),
-    /// The rate limit delays the declaration that this subject is dead.
-    DeclarationDelayed(NodeId),
+    /// The rate limit delays the verdict that this subject is dead.
+    VerdictDelayed(NodeId),
     Crashed,
     OtherFault(u64),
-    /// The declaration for the cluster that this subject is dead.
+    /// The verdict for the cluster that this subject is dead.
     DeclaredDead(NodeId),
 }
 
@@ -43,7 +43,7 @@ fn state_change(event: &Event) -> Option<(StateOfNode, bool)> {
             (of_pair(change.pair, State::Opinion), change.opinion != Opinion::Trusted)
         }
         Event::WatchingStarted(pair) | Event::WatchingEnded(pair) => (of_pair(*pair, State::Opinion), false),
-        Event::DeclarationDelayed(pair) => (of_pair(*pair, State::DeclarationDelayed), true),
+        Event::VerdictDelayed(pair) => (of_pair(*pair, State::VerdictDelayed), true),
         Event::DeclaredDead(pair) => (of_pair(*pair, State::DeclaredDead), true),
         Event::DeclaredAlive(pair) => (of_pair(*pair, State::DeclaredDead), false),
         Event::ElectionRoleChanged { node, role } => {
@@ -67,7 +67,7 @@ impl LastingEvents {
         let Some(((node, state), starts)) = state_change(&logged_event.event) else { return Vec::new() };
         let mut ended = vec![(node, state)];
         match state {
-            State::Opinion(subject) => ended.push((node, State::DeclarationDelayed(subject))),
+            State::Opinion(subject) => ended.push((node, State::VerdictDelayed(subject))),
             State::Crashed if starts => {
                 let first = (node, State::Paused(PauseScope::Process));
                 ended.extend(self.0.range(first..(node, State::Crashed)).map(|(state, _)| *state));
@@ -127,7 +127,7 @@ pub struct Period {
 }
 
 impl RecordedEvents {
-    /// How long faults, opinions, declarations and roles lasted, ordered by start. `end` is the end of those that no
+    /// How long faults, opinions, verdicts and roles lasted, ordered by start. `end` is the end of those that no
     /// event ends.
     pub fn periods(&self, end: Time) -> Vec<Period> {
         let mut periods = Vec::new();

@@ -243,7 +243,7 @@ impl<D: Detector> FailureDetector<D> {
 
     /// An observer resumes after a pause that began at `since`.
     pub fn observer_resumed(&mut self, observer: NodeIndex, since: Time, now: Time) {
-        let Some(guard) = self.policy.declaration.local_pause_guard.filter(|guard| now - since > guard.over)
+        let Some(guard) = self.policy.verdict.local_pause_guard.filter(|guard| now - since > guard.over)
         else {
             return;
         };
@@ -293,8 +293,8 @@ impl<D: Detector> Detector for AdjustedDetector<'_, D> {
         self.detector.silent_since(history)
     }
 
-    fn response_missed(&self, history: &mut D::History, since: Time) {
-        self.detector.response_missed(history, since);
+    fn reply_missed(&self, history: &mut D::History, since: Time) {
+        self.detector.reply_missed(history, since);
     }
 
     fn trusted_again(&self, history: &mut D::History) {
@@ -320,7 +320,7 @@ impl<D: Detector> Detector for AdjustedDetector<'_, D> {
 mod tests {
     use super::*;
     use crate::detectors::timeout::Timeout;
-    use crate::engine::monitoring::{CheckSchedule, DeclarationPolicy, HeartbeatTimestamp};
+    use crate::engine::monitoring::{CheckSchedule, HeartbeatTimestamp, VerdictPolicy};
     use crate::engine::rng::{RandomPurpose, RandomStreams};
     use crate::units::time::Span;
 
@@ -339,8 +339,8 @@ mod tests {
             at_deadline,
             timestamp: HeartbeatTimestamp::Arrival,
             counts_late_heartbeats: false,
-            max_delay: Span::LONGEST,
-            declaration: DeclarationPolicy::IMMEDIATE,
+            max_latency: Span::LONGEST,
+            verdict: VerdictPolicy::IMMEDIATE,
         };
         let MonitoringPolicy { detector, .. } = &policy;
         let mut adjustments = ChannelsAndClocks::new(&policy, (last_heartbeats.len() as u8, required), 1);

@@ -94,9 +94,9 @@ impl<D: Detector> FailureDetector<D> {
         let evidence = self.evidence_of_silence(node_order, pair, slot);
         self.scorer.suspect(pair.ids(node_order), now, evidence);
         self.log_suspicion(node_order, pair, slot, now);
-        let confirm_after = self.policy.declaration.confirm_after;
+        let confirm_after = self.policy.verdict.confirm_after;
         Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot).opinion = Opinion::Suspected;
-        if let Some(queues) = &mut self.declaration_queues {
+        if let Some(queues) = &mut self.verdict_queues {
             queues.suspected(pair.observer);
         }
         if confirm_after == Span::ZERO {

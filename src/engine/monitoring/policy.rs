@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::DeclarationPolicy;
+use super::VerdictPolicy;
 use crate::units::time::{Span, Time};
 
 /// When an observer checks its deadlines.
@@ -79,9 +79,9 @@ pub struct MonitoringPolicy<D> {
     /// Whether a heartbeat counts that was sent before the newest one received.
     pub counts_late_heartbeats: bool,
     /// Heartbeats that travelled longer than this are ignored.
-    pub max_delay: Span,
+    pub max_latency: Span,
     /// What follows a suspicion.
-    pub declaration: DeclarationPolicy,
+    pub verdict: VerdictPolicy,
 }
 
 /// The first time `phase + k × width` that is not before `time`.

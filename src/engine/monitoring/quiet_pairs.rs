@@ -51,8 +51,8 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// Heartbeats that travel longer than this are ignored.
-    pub fn max_delay(&self) -> Span {
-        self.policy.max_delay
+    pub fn max_latency(&self) -> Span {
+        self.policy.max_latency
     }
 
     /// The last moment at which the next heartbeat is in time.
@@ -78,10 +78,10 @@ impl<D: Detector> FailureDetector<D> {
         }
     }
 
-    /// A dead subject will not respond to probes that time out at these times.
+    /// A dead subject will not reply to probes that time out at these times.
     pub fn misses_counted(&mut self, QuietPair { pair, slot }: QuietPair, times: impl Iterator<Item = Time>) {
         let history = &mut self.subjects[slot].history;
-        times.for_each(|since| self.policy.detector.response_missed(history, since));
+        times.for_each(|since| self.policy.detector.reply_missed(history, since));
         self.reset_recovery(pair, Some(slot));
     }
 

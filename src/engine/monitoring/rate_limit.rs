@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{DeclarationLimit, FailureDetector, IndexPair, Notification};
+use super::{FailureDetector, IndexPair, Notification, VerdictLimit};
 use crate::engine::cluster::{NodeId, Pair};
 use crate::engine::event_log::Event;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
@@ -15,14 +15,14 @@ use crate::engine::traits::Detector;
 use crate::units::time::Time;
 
 /// The queues of all observers.
-pub(super) struct DeclarationQueues {
-    limit: DeclarationLimit,
-    by_observer: Vec<DeclarationQueue>,
+pub(super) struct VerdictQueues {
+    limit: VerdictLimit,
+    by_observer: Vec<VerdictQueue>,
 }
 
 /// The deaths that an observer has not declared yet because of the limit.
 #[derive(Clone)]
-struct DeclarationQueue {
+struct VerdictQueue {
     /// The number of subjects.
     watched: u32,
     /// How many subjects are suspected or dead.
@@ -31,7 +31,7 @@ struct DeclarationQueue {
     allowance_full_at: Time,
     last_declared: Option<Time>,
     /// The next scheduled call of [`FailureDetector::declare_deaths`].
-    next_declaration: Time,
+    next_verdict: Time,
     /// Ordered by the time of queueing, then by id.
     waiting: BTreeSet<(Time, NodeId)>,
     /// The same entries by node.
@@ -39,18 +39,18 @@ struct DeclarationQueue {
 }
 
 /// Bytes for each observer.
-pub const BYTES_PER_DECLARATION_QUEUE: usize = size_of::<DeclarationQueue>();
+pub const BYTES_PER_VERDICT_QUEUE: usize = size_of::<VerdictQueue>();
 /// Bytes for each queued death, in trees that are two thirds full.
-pub const BYTES_PER_QUEUED_DECLARATION: usize = 2 * size_of::<(Time, NodeId)>() * 3 / 2;
+pub const BYTES_PER_QUEUED_VERDICT: usize = 2 * size_of::<(Time, NodeId)>() * 3 / 2;
 
-impl DeclarationQueues {
-    pub(super) fn new(limit: DeclarationLimit, nodes: u32) -> DeclarationQueues {
-        DeclarationQueues { limit, by_observer: vec![DeclarationQueue::new(0); nodes as usize] }
+impl VerdictQueues {
+    pub(super) fn new(limit: VerdictLimit, nodes: u32) -> VerdictQueues {
+        VerdictQueues { limit, by_observer: vec![VerdictQueue::new(0); nodes as usize] }
     }
 
     /// An observer has restarted and watches this many subjects.
     pub(super) fn reset(&mut self, observer: NodeIndex, watched: u32) {
-        self.by_observer[observer.as_usize()] = DeclarationQueue::new(watched);
+        self.by_observer[observer.as_usize()] = VerdictQueue::new(watched);
     }
 
     /// An observer starts or stops watching a subject, which may have been suspected or dead.
@@ -79,14 +79,14 @@ impl DeclarationQueues {
     }
 }
 
-impl DeclarationQueue {
-    fn new(watched: u32) -> DeclarationQueue {
-        DeclarationQueue {
+impl VerdictQueue {
+    fn new(watched: u32) -> VerdictQueue {
+        VerdictQueue {
             watched,
             untrusted: 0,
             allowance_full_at: Time::ZERO,
             last_declared: None,
-            next_declaration: Time::NEVER,
+            next_verdict: Time::NEVER,
             waiting: BTreeSet::new(),
             waiting_since: BTreeMap::new(),
         }
@@ -105,7 +105,7 @@ impl DeclarationQueue {
     }
 
     /// When the limit permits the next death.
-    fn earliest_declaration(&self, limit: &DeclarationLimit) -> Time {
+    fn earliest_verdict(&self, limit: &VerdictLimit) -> Time {
         match (&limit.alarm, &limit.steady_rate) {
             (Some(alarm), _) if alarm.is_raised(self.untrusted, self.watched) => {
                 match alarm.rate.interval() {
@@ -124,8 +124,8 @@ impl DeclarationQueue {
     }
 
     /// Removes and returns the next subject to declare dead, if the limit permits it now.
-    fn take_next(&mut self, limit: &DeclarationLimit, now: Time) -> Option<NodeId> {
-        if self.earliest_declaration(limit) > now {
+    fn take_next(&mut self, limit: &VerdictLimit, now: Time) -> Option<NodeId> {
+        if self.earliest_verdict(limit) > now {
             return None;
         }
         let (_, subject) = self.waiting.pop_first()?;
@@ -148,68 +148,65 @@ impl<D: Detector> FailureDetector<D> {
         slot: Option<usize>,
         now: Time,
     ) {
-        let Some(queues) = &mut self.declaration_queues else {
+        let Some(queues) = &mut self.verdict_queues else {
             return self.declare(node_order, pair, slot, now);
         };
         queues.by_observer[pair.observer.as_usize()].enqueue(node_order.node_at(pair.subject), now);
-        self.schedule_declarations(pair.observer, now);
-        if self.next_declaration(pair.observer) > Some(now) {
-            self.log(now, Event::DeclarationDelayed(pair.ids(node_order)));
+        self.schedule_verdicts(pair.observer, now);
+        if self.next_verdict(pair.observer) > Some(now) {
+            self.log(now, Event::VerdictDelayed(pair.ids(node_order)));
         }
     }
 
     /// Records the deaths that were queued now and could not be declared.
-    fn log_delayed_declarations(&mut self, node: NodeId, observer: NodeIndex, now: Time) {
-        let Some(queues) = self.declaration_queues.as_deref().filter(|_| self.event_log.is_some()) else {
+    fn log_delayed_verdicts(&mut self, node: NodeId, observer: NodeIndex, now: Time) {
+        let Some(queues) = self.verdict_queues.as_deref().filter(|_| self.event_log.is_some()) else {
             return;
         };
         let queued_now = queues.by_observer[observer.as_usize()].waiting.range((now, NodeId(0))..);
         let subjects: Vec<NodeId> = queued_now.map(|(_, subject)| *subject).collect();
         for subject in subjects {
-            self.log(now, Event::DeclarationDelayed(Pair { observer: node, subject }));
+            self.log(now, Event::VerdictDelayed(Pair { observer: node, subject }));
         }
     }
 
     /// When deaths are declared next, if there is a limit.
-    fn next_declaration(&self, observer: NodeIndex) -> Option<Time> {
-        self.declaration_queues
-            .as_deref()
-            .map(|queues| queues.by_observer[observer.as_usize()].next_declaration)
+    fn next_verdict(&self, observer: NodeIndex) -> Option<Time> {
+        self.verdict_queues.as_deref().map(|queues| queues.by_observer[observer.as_usize()].next_verdict)
     }
 
-    /// Schedules the next declaration of an observer, unless its queue is empty.
-    pub(super) fn schedule_declarations(&mut self, observer: NodeIndex, now: Time) {
-        let Some(DeclarationQueues { limit, by_observer }) = self.declaration_queues.as_deref_mut() else {
+    /// Schedules the next verdict of an observer, unless its queue is empty.
+    pub(super) fn schedule_verdicts(&mut self, observer: NodeIndex, now: Time) {
+        let Some(VerdictQueues { limit, by_observer }) = self.verdict_queues.as_deref_mut() else {
             return;
         };
         let queue = &mut by_observer[observer.as_usize()];
         let guarded_until = self.adjustments.guarded_until(observer, now).unwrap_or(now);
-        let time = queue.earliest_declaration(limit).max(guarded_until);
-        if !queue.waiting.is_empty() && time < queue.next_declaration.min(Time::AFTER_ANY_RUN) {
-            queue.next_declaration = time;
+        let time = queue.earliest_verdict(limit).max(guarded_until);
+        if !queue.waiting.is_empty() && time < queue.next_verdict.min(Time::AFTER_ANY_RUN) {
+            queue.next_verdict = time;
             self.notifications.push(Notification::DeclareDeaths { observer, time });
         }
     }
 
     /// Declares as many queued deaths as the limit permits now. The call was requested by a [`Notification`].
     pub fn declare_deaths(&mut self, node_order: &NodeOrder, observer: NodeIndex, now: Time) {
-        if self.next_declaration(observer).is_none_or(|time| time > now) {
+        if self.next_verdict(observer).is_none_or(|time| time > now) {
             return; // Replaced by another call.
         }
         let is_guarded = self.adjustments.guarded_until(observer, now).is_some();
         loop {
-            let Some(DeclarationQueues { limit, by_observer }) = self.declaration_queues.as_deref_mut()
-            else {
+            let Some(VerdictQueues { limit, by_observer }) = self.verdict_queues.as_deref_mut() else {
                 return;
             };
             let queue = &mut by_observer[observer.as_usize()];
-            queue.next_declaration = Time::NEVER;
+            queue.next_verdict = Time::NEVER;
             let Some(subject) = (!is_guarded).then(|| queue.take_next(limit, now)).flatten() else { break };
             let pair = IndexPair { observer, subject: node_order.index_of(subject) };
             self.declare(node_order, pair, self.watched_pairs.slot(node_order, observer, pair.subject), now);
         }
-        self.log_delayed_declarations(node_order.node_at(observer), observer, now);
-        self.schedule_declarations(observer, now);
+        self.log_delayed_verdicts(node_order.node_at(observer), observer, now);
+        self.schedule_verdicts(observer, now);
     }
 }
 

@@ -42,9 +42,9 @@ impl<D: Detector> FailureDetector<D> {
         // Cancels the check that would have confirmed the suspicion. `schedule_check` plans a normal one.
         subject.next_check = Time::NEVER;
         self.reset_recovery(pair, slot);
-        if let Some(queues) = &mut self.declaration_queues {
+        if let Some(queues) = &mut self.verdict_queues {
             queues.trusted(pair.observer, node_order.node_at(pair.subject));
-            self.schedule_declarations(pair.observer, now);
+            self.schedule_verdicts(pair.observer, now);
         }
         self.scorer.trust(pair.ids(node_order), now);
         self.log(now, Event::OpinionChanged(self.opinion_change(pair.ids(node_order), Opinion::Trusted)));
@@ -56,7 +56,7 @@ impl<D: Detector> FailureDetector<D> {
 
     /// Counts a heartbeat from a dead subject. Returns whether the subject can be trusted again.
     fn has_recovered(&mut self, pair: IndexPair, slot: Option<usize>, now: Time) -> bool {
-        let declaration = &self.policy.declaration;
+        let verdict = &self.policy.verdict;
         let recovery = match slot {
             Some(slot) => self.recovery_progress.get_mut(slot),
             None => Some(self.tables.recovery(pair)),
@@ -64,7 +64,7 @@ impl<D: Detector> FailureDetector<D> {
         let Some(recovery) = recovery else { return true };
         recovery.since = recovery.since.min(now);
         recovery.successes += 1;
-        recovery.successes >= declaration.successes && now - recovery.since >= declaration.probation
+        recovery.successes >= verdict.successes && now - recovery.since >= verdict.probation
     }
 
     pub(super) fn reset_recovery(&mut self, pair: IndexPair, slot: Option<usize>) {

@@ -105,7 +105,7 @@ impl<D: Detector> FailureDetector<D> {
         let in_order = self.policy.timestamp != HeartbeatTimestamp::Sent;
         table.row = HistoryRow::start(&self.policy.detector, in_order, (members, me), now);
         table.started = now;
-        if let Some(queues) = &mut self.declaration_queues {
+        if let Some(queues) = &mut self.verdict_queues {
             queues.reset(observer, members - 1);
         }
         table.next_check = Time::NEVER;
@@ -124,7 +124,7 @@ impl<D: Detector> FailureDetector<D> {
         (sent, now): (Time, Time),
         schedule_check: impl FnMut(IndexPair, Time),
     ) -> Option<Time> {
-        if now > sent.saturating_add(self.policy.max_delay) {
+        if now > sent.saturating_add(self.policy.max_latency) {
             return None;
         }
         let counts_from = self.counts_from(observer, sent, now);

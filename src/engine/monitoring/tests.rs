@@ -20,7 +20,7 @@ impl Detector for RequestedDeadline {
         *deadline = arrival.sent;
     }
 
-    fn response_missed(&self, deadline: &mut Time, since: Time) {
+    fn reply_missed(&self, deadline: &mut Time, since: Time) {
         *deadline = since;
     }
 
@@ -45,15 +45,15 @@ const ONE: Cluster = Cluster::monitored(1, 1);
 const PAIR: IndexPair = IndexPair { observer: NodeIndex(1), subject: NodeIndex(0) };
 
 fn policy() -> MonitoringPolicy<RequestedDeadline> {
-    let declaration = DeclarationPolicy::IMMEDIATE;
+    let verdict = VerdictPolicy::IMMEDIATE;
     MonitoringPolicy {
         detector: RequestedDeadline,
         check: CheckSchedule::Timer,
         at_deadline: AtDeadline::InTime,
         timestamp: HeartbeatTimestamp::Arrival,
         counts_late_heartbeats: true,
-        max_delay: Span::LONGEST,
-        declaration,
+        max_latency: Span::LONGEST,
+        verdict,
     }
 }
 
@@ -171,8 +171,8 @@ fn a_detector_can_reset_its_history_after_a_restart() {
             at_deadline: AtDeadline::InTime,
             timestamp: HeartbeatTimestamp::Arrival,
             counts_late_heartbeats: false,
-            max_delay: Span::LONGEST,
-            declaration: DeclarationPolicy::IMMEDIATE,
+            max_latency: Span::LONGEST,
+            verdict: VerdictPolicy::IMMEDIATE,
         };
         let cluster = Cluster::of_peers(3);
         let node_order = NodeOrder::new(cluster, |_| 0);
@@ -268,7 +268,7 @@ fn there_is_one_check_per_deadline_not_per_heartbeat() {
 #[test]
 fn a_heartbeat_ends_a_suspicion_before_it_is_confirmed() {
     let mut policy = policy();
-    policy.declaration.confirm_after = s(5);
+    policy.verdict.confirm_after = s(5);
     let mut test = DetectorTest::new(&policy);
     test.run_until(at(11));
     assert_eq!(test.opinion(), Opinion::Suspected);
@@ -288,7 +288,7 @@ fn a_heartbeat_ends_a_suspicion_before_it_is_confirmed() {
 fn after_a_suspicion_deadlines_are_checked_by_scans_again() {
     let mut policy = policy();
     policy.check = CheckSchedule::Scan { interval: s(5), phase: Some(s(0)) };
-    policy.declaration.confirm_after = s(4);
+    policy.verdict.confirm_after = s(4);
     let mut test = DetectorTest::new(&policy);
     test.run_until(at(16)); // Suspected by the scan at 15 s, to be confirmed at 19 s.
     test.heartbeat_received(16, 18);
@@ -310,7 +310,7 @@ fn recovery_takes_enough_heartbeats_and_enough_time() {
         (2, 10, vec![30, 50, 51, 61], Some(61)), // Recovery starts again after the silence until 50 s.
     ] {
         let mut policy = policy();
-        policy.declaration = DeclarationPolicy { successes, probation: s(probation), ..policy.declaration };
+        policy.verdict = VerdictPolicy { successes, probation: s(probation), ..policy.verdict };
         let mut test = DetectorTest::new(&policy);
         let mut back = None;
         for second in &heartbeats {
@@ -324,12 +324,12 @@ fn recovery_takes_enough_heartbeats_and_enough_time() {
 }
 
 #[test]
-fn a_missed_response_restarts_the_recovery() {
+fn a_missed_reply_restarts_the_recovery() {
     let mut policy = policy();
-    policy.declaration.successes = 2;
+    policy.verdict.successes = 2;
     let mut test = DetectorTest::new(&policy);
     test.heartbeat_received(30, 100);
-    test.detector.response_missed(&test.node_order, PAIR, at(31), at(31));
+    test.detector.reply_missed(&test.node_order, PAIR, at(31), at(31));
     test.heartbeat_received(32, 100);
     assert_eq!(test.opinion(), Opinion::Dead);
     test.heartbeat_received(33, 100);
@@ -337,11 +337,11 @@ fn a_missed_response_restarts_the_recovery() {
 }
 
 #[test]
-fn a_missed_response_can_cause_suspicion_immediately() {
+fn a_missed_reply_can_cause_suspicion_immediately() {
     let policy = policy();
     let mut test = DetectorTest::new(&policy);
     test.heartbeat_received(1, 100);
-    test.pending.extend(test.detector.response_missed(&test.node_order, PAIR, at(5), at(6)));
+    test.pending.extend(test.detector.reply_missed(&test.node_order, PAIR, at(5), at(6)));
     test.run_until(at(6));
     assert_eq!(test.opinion(), Opinion::Dead);
 }
@@ -394,7 +394,7 @@ fn an_exclusive_deadline_is_one_nanosecond_earlier() {
 #[test]
 fn an_exclusive_deadline_works_with_clock_drift() {
     for (at_deadline, expected) in [(AtDeadline::InTime, at(6).just_after()), (AtDeadline::Late, at(6))] {
-        let MonitoringPolicy { check, timestamp, counts_late_heartbeats, max_delay, declaration, .. } =
+        let MonitoringPolicy { check, timestamp, counts_late_heartbeats, max_latency, verdict, .. } =
             policy();
         let detector = GrowingTimeout { resets: false };
         let policy = MonitoringPolicy {
@@ -403,8 +403,8 @@ fn an_exclusive_deadline_works_with_clock_drift() {
             at_deadline,
             timestamp,
             counts_late_heartbeats,
-            max_delay,
-            declaration,
+            max_latency,
+            verdict,
         };
         let mut detector = failure_detector(&policy, ONE, Watches::group(1..2, 0..1), 1);
         let node_order = NodeOrder::new(ONE, |_| 0);
@@ -430,7 +430,7 @@ fn the_pause_guard_delays_suspicion_after_a_long_pause() {
         [(2, 30, 3, at(42)), (2, 30, 2, at(12)), (4, 30, 3, at(12)), (4, 1, 5, at(13)), (5, 5, 6, at(17))]
     {
         let mut policy = policy();
-        policy.declaration.local_pause_guard = Some(PauseGuard { over: s(over), hold: s(hold) });
+        policy.verdict.local_pause_guard = Some(PauseGuard { over: s(over), hold: s(hold) });
         let mut test = DetectorTest::new(&policy);
         test.detector.observer_resumed(PAIR.observer, at(12 - paused), at(12));
         let overdue = std::mem::take(&mut test.pending);

@@ -110,12 +110,12 @@ impl<'a> NetworkState<'a> {
             return Delivery::Lost;
         }
         let mut random = self.latency.at(entity, index);
-        let delay = quality.latency(link_model.latency.sample(&mut random));
+        let latency = quality.latency(link_model.latency.sample(&mut random));
         let can_duplicate = link_model.duplicate > 0.0 && link_model.transport == Transport::Udp;
         if can_duplicate && self.extras.duplicate.at(entity, index).chance(link_model.duplicate) {
-            return Delivery::ArrivesTwice(delay, quality.latency(link_model.latency.sample(&mut random)));
+            return Delivery::ArrivesTwice(latency, quality.latency(link_model.latency.sample(&mut random)));
         }
-        Delivery::Arrives(delay)
+        Delivery::Arrives(latency)
     }
 
     /// The link for messages of this kind and position, if it is stable.

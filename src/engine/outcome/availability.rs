@@ -13,8 +13,8 @@ pub(super) struct SplitBrain {
 }
 
 impl Scorer {
-    /// An observer declares a subject dead for the cluster. The subject is marked down until all declarations
-    /// have been withdrawn, so a new leader continues the declaration of the previous one.
+    /// An observer declares a subject dead for the cluster. The subject is marked down until all verdicts
+    /// have been withdrawn, so a new leader continues the verdict of the previous one.
     pub fn declare_dead(&mut self, pair: Pair, now: Time) {
         self.declaring_observers.insert(pair.observer);
         let opinions = self.subjects.entry(pair.subject).or_default();
@@ -28,16 +28,16 @@ impl Scorer {
         }
     }
 
-    /// An observer withdraws its declaration. This also ends the declarations of observers that have crashed.
+    /// An observer withdraws its verdict. This also ends the verdicts of observers that have crashed.
     pub fn declare_alive(&mut self, pair: Pair, now: Time) {
         if let Some(opinions) = self.subjects.get_mut(&pair.subject) {
             opinions.declared_by.retain(|observer| !self.down[observer.index()]);
         }
-        self.end_declaration(pair, now);
+        self.end_verdict(pair, now);
     }
 
-    /// The declaration of one observer ends.
-    pub(super) fn end_declaration(&mut self, pair: Pair, now: Time) {
+    /// The verdict of one observer ends.
+    pub(super) fn end_verdict(&mut self, pair: Pair, now: Time) {
         let Some(opinions) = self.subjects.get_mut(&pair.subject) else { return };
         let had_declared = opinions.declared_by.remove(&pair.observer);
         if opinions.declared_by.is_empty() {
@@ -78,8 +78,8 @@ impl Scorer {
         }
     }
 
-    /// Declarations by crashed observers end.
-    pub(super) fn drop_declarations_of_crashed(&mut self, now: Time) {
+    /// Verdicts by crashed observers end.
+    pub(super) fn drop_verdicts_of_crashed(&mut self, now: Time) {
         let mut marked_up = Vec::new();
         for (subject, opinions) in &mut self.subjects {
             let was_down = !opinions.declared_by.is_empty();

@@ -20,7 +20,7 @@ pub(super) struct OpenCrash {
     final_until: Option<Time>,
     /// Final detections that their observers have forgotten.
     forgotten: BTreeMap<NodeId, Detection>,
-    /// Since when the node has been marked up again after the final declaration.
+    /// Since when the node has been marked up again after the final verdict.
     marked_up_since: Option<Time>,
     /// The total length of earlier such periods.
     marked_up_for: Span,

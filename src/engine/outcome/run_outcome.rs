@@ -142,7 +142,7 @@ pub struct WrongOpinion {
     pub last_heartbeat: Option<Time>,
     /// What happened to later messages.
     pub missing: MissingCounts,
-    /// How much too late the first heartbeat came that was sent before the declaration. `None` if no such
+    /// How much too late the first heartbeat came that was sent before the verdict. `None` if no such
     /// heartbeat came while the opinion lasted.
     pub late: Option<Span>,
 }

@@ -173,7 +173,7 @@ fn all_causes_are_listed_in_order() {
 }
 
 #[test]
-fn the_first_heartbeat_sent_before_the_declaration_says_how_late_it_is() {
+fn the_first_heartbeat_sent_before_the_verdict_says_how_late_it_is() {
     for (heartbeats, late) in [
         (&[(9, 14)][..], Some(4)),
         (&[(11, 14), (9, 15)], Some(5)),

@@ -84,7 +84,7 @@ impl Scorer {
         self.withdraw_detection(pair, detected);
         self.end_wrong_opinion(pair, now, WrongOpinionEnd::Corrected);
         if self.authority == Authority::FirstObserver {
-            self.end_declaration(pair, now);
+            self.end_verdict(pair, now);
         }
     }
 

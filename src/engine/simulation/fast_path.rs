@@ -50,7 +50,7 @@ pub(super) struct FastPath<'a> {
     /// The shortest timeout, if all detectors have a fixed one.
     fixed_timeout: Option<Span>,
     /// No detector ignores a heartbeat that travels at most this long.
-    max_delay: Span,
+    max_latency: Span,
     /// How many messages were counted.
     pub(super) messages: u64,
     /// The length of all stretches, summed over their links.
@@ -77,7 +77,7 @@ impl FastPath<'_> {
             uncounted_rounds: vec![0; nodes],
             // `None` is less than any timeout.
             fixed_timeout: detectors.iter().map(FailureDetector::fixed_timeout).min().flatten(),
-            max_delay: detectors.iter().map(FailureDetector::max_delay).fold(Span::LONGEST, Span::min),
+            max_latency: detectors.iter().map(FailureDetector::max_latency).fold(Span::LONGEST, Span::min),
             messages: 0,
             link_seconds: 0.0,
             receivers: Vec::new(),
@@ -266,7 +266,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
             jitter: self.run.random_streams.of(RandomPurpose::Jitter).by_time(jitter_stream, 0),
             next: RoundStart { time: now, due: exchange.due },
             until,
-            max_duration: fast_path.max_delay.min(timeout.unwrap_or(Span::LONGEST)),
+            max_duration: fast_path.max_latency.min(timeout.unwrap_or(Span::LONGEST)),
             deadline,
             detectors_learn: fast_path.fixed_timeout.is_none(),
         })

@@ -140,16 +140,14 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             resume_order == ResumeOrder::MessagesFirst
                 && matches!(event, Arrival { .. } | ConnectionRefused(_) | MessageHandled { .. })
         };
-        let is_declaration = |event: &EventOf<T>| matches!(event, ScheduledEvent::DeclareDeaths(..));
+        let is_verdict = |event: &EventOf<T>| matches!(event, ScheduledEvent::DeclareDeaths(..));
         self.handle_delayed_events(&delayed_events, &is_before_checks);
         if scope == PauseScope::Process {
             self.run_missed_checks(node_index, since);
         }
-        // Rate-limited declarations run directly after the checks.
-        self.handle_delayed_events(&delayed_events, &is_declaration);
-        self.handle_delayed_events(&delayed_events, &|event| {
-            !is_before_checks(event) && !is_declaration(event)
-        });
+        // Rate-limited verdicts run directly after the checks.
+        self.handle_delayed_events(&delayed_events, &is_verdict);
+        self.handle_delayed_events(&delayed_events, &|event| !is_before_checks(event) && !is_verdict(event));
     }
 
     /// An observer runs the checks that it has missed while it was paused.

@@ -72,11 +72,11 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
                 Delivery::Arrives(delay) => {
                     self.schedule_arrival(channel, in_flight, delay);
                 }
-                Delivery::ArrivesTwice(delay, second_delay) => {
+                Delivery::ArrivesTwice(delay, second_latency) => {
                     self.add_payload_reference(&in_flight);
                     self.schedule_arrival(channel, in_flight, delay);
                     self.log_message(channel, &in_flight, MessageStep::Copied);
-                    self.schedule_arrival(channel, in_flight, second_delay);
+                    self.schedule_arrival(channel, in_flight, second_latency);
                 }
                 Delivery::Lost => {
                     self.log_message(channel, &in_flight, MessageStep::Lost);

@@ -167,11 +167,11 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
 
     #[inline(always)]
     fn heartbeat_received(&mut self, subject: NodeId, sent: Time) {
-        self.response_received(subject, sent, sent);
+        self.reply_received(subject, sent, sent);
     }
 
     #[inline(always)]
-    fn response_received(&mut self, subject: NodeId, requested_at: Time, sent: Time) {
+    fn reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time) {
         let (indices, now, channel) = (self.index_pair(subject), self.state.now, self.channel);
         let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
         for detector in detectors {
@@ -202,11 +202,11 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         }
     }
 
-    fn response_missed(&mut self, subject: NodeId, since: Time) {
+    fn reply_missed(&mut self, subject: NodeId, since: Time) {
         let (indices, now) = (self.index_pair(subject), self.state.now);
         let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
         for detector in detectors {
-            let check = detector.response_missed(node_order, indices, since, now);
+            let check = detector.reply_missed(node_order, indices, since, now);
             scheduler.check_deadline(detector.id, indices, check);
         }
     }

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 
 use super::*;
 use crate::engine::cluster::NodeId;
-use crate::engine::monitoring::{AtDeadline, CheckSchedule, DeclarationPolicy, HeartbeatTimestamp};
+use crate::engine::monitoring::{AtDeadline, CheckSchedule, HeartbeatTimestamp, VerdictPolicy};
 use crate::engine::network::LinkModel;
 use crate::engine::traits::{
     Context, ElectionRole, FaultEffect, FaultTarget, HeartbeatArrival, MissedTimers,
@@ -112,7 +112,7 @@ fn run_with_control(
     fault_events: &[(Time, FaultEvent)],
     end: u64,
     control: &RunControl,
-) -> (Vec<String>, Option<RunResult>) {
+) -> (Vec<String>, Option<EngineOutput>) {
     let topology = RecordingTopology::new();
     let result = simulate_topology(&topology, fault_events, end, control);
     (topology.into_lines(), result)
@@ -123,8 +123,8 @@ fn simulate_topology<T: Topology>(
     fault_events: &[(Time, FaultEvent)],
     end: u64,
     control: &RunControl,
-) -> Option<RunResult> {
-    let declaration = DeclarationPolicy {
+) -> Option<EngineOutput> {
+    let verdict = VerdictPolicy {
         confirm_after: Span::ZERO,
         probation: Span::ZERO,
         successes: 1,
@@ -137,8 +137,8 @@ fn simulate_topology<T: Topology>(
         at_deadline: AtDeadline::InTime,
         timestamp: HeartbeatTimestamp::Arrival,
         counts_late_heartbeats: false,
-        max_delay: Span::LONGEST,
-        declaration,
+        max_latency: Span::LONGEST,
+        verdict,
     };
     let run = Run {
         cluster: Cluster::monitored(2, 1),
@@ -161,7 +161,7 @@ fn crash(fault_id: u64, node: u32, refuses_connections: bool) -> FaultEvent {
     }
 }
 
-fn run(fault_events: &[(Time, FaultEvent)], end: u64) -> (Vec<String>, RunResult) {
+fn run(fault_events: &[(Time, FaultEvent)], end: u64) -> (Vec<String>, EngineOutput) {
     let (lines, result) = run_with_control(fault_events, end, &RunControl::default());
     (lines, result.expect("the run is not stopped"))
 }

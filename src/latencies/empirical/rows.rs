@@ -3,24 +3,24 @@
 
 use csv::{ReaderBuilder, StringRecord, Trim};
 
-use super::delays::{DelayFileError, parse_delay, quoted};
+use super::durations::{DurationFileError, parse_duration, quoted};
 use super::{Column, Unit};
 use crate::config::closest_match;
 use crate::units::time::Span;
 
 /// Reads one value per line.
-pub(super) fn read_lines(file: &str, text: &str, unit: Option<Unit>) -> Result<Vec<Span>, DelayFileError> {
-    let mut delays = Vec::new();
+pub(super) fn read_lines(file: &str, text: &str, unit: Option<Unit>) -> Result<Vec<Span>, DurationFileError> {
+    let mut durations = Vec::new();
     for (index, line) in text.lines().enumerate() {
         let line = line.trim();
         if line.is_empty() || line.starts_with('#') {
             continue;
         }
-        let value = parse_delay(line, unit, "line")
-            .map_err(|(reason, help)| DelayFileError::line(file, index + 1, &reason, help))?;
-        delays.push(value);
+        let value = parse_duration(line, unit, "line")
+            .map_err(|(reason, help)| DurationFileError::line(file, index + 1, &reason, help))?;
+        durations.push(value);
     }
-    Ok(delays)
+    Ok(durations)
 }
 
 /// Reads a column of a table.
@@ -30,7 +30,7 @@ pub(super) fn read_column(
     separator: u8,
     column: &Column,
     unit: Option<Unit>,
-) -> Result<Vec<Span>, DelayFileError> {
+) -> Result<Vec<Span>, DurationFileError> {
     let mut rows = ReaderBuilder::new()
         .delimiter(separator)
         .has_headers(false)
@@ -38,7 +38,7 @@ pub(super) fn read_column(
         .comment(Some(b'#'))
         .trim(Trim::All)
         .from_reader(text.as_bytes());
-    let mut delays = Vec::new();
+    let mut durations = Vec::new();
     let mut position = match column {
         Column::Numbered(number) => Some(*number as usize - 1),
         Column::Named(_) => None,
@@ -53,29 +53,29 @@ pub(super) fn read_column(
             position = Some(column_index(file, &row, column)?);
             continue;
         };
-        let cell = cell_of(&row, position).and_then(|cell| parse_delay(cell, unit, "cell"));
+        let cell = cell_of(&row, position).and_then(|cell| parse_duration(cell, unit, "cell"));
         match cell {
-            Ok(value) => delays.push(value),
+            Ok(value) => durations.push(value),
             Err((reason, help)) => {
-                let is_first = delays.is_empty();
+                let is_first = durations.is_empty();
                 let help = if is_first && matches!(column, Column::Numbered(_)) && row.get(position).is_some()
                 {
                     "if this line is a heading, write the name of the column: column = \"…\"".to_owned()
                 } else {
                     help
                 };
-                return Err(DelayFileError::line(file, line_of(text, &row), &reason, help));
+                return Err(DurationFileError::line(file, line_of(text, &row), &reason, help));
             }
         }
     }
-    Ok(delays)
+    Ok(durations)
 }
 
 /// The index of the named column in `heading`.
-fn column_index(file: &str, heading: &StringRecord, column: &Column) -> Result<usize, DelayFileError> {
+fn column_index(file: &str, heading: &StringRecord, column: &Column) -> Result<usize, DurationFileError> {
     let Column::Named(name) = column else { return Ok(0) };
     let file_name = file.escape_debug();
-    let error = |reason: String, help: String| Err(DelayFileError { key: "column", reason, help });
+    let error = |reason: String, help: String| Err(DurationFileError { key: "column", reason, help });
     let mut places =
         heading.iter().enumerate().filter(|(_, cell)| cell == name).map(|(position, _)| position);
     match (places.next(), places.next()) {
@@ -100,7 +100,7 @@ fn cell_of(row: &StringRecord, position: usize) -> Result<&str, (String, String)
     let number = position + 1;
     match row.get(position) {
         Some("") => {
-            Err((format!("column {number} is empty"), "delete the line, or write a delay into it".to_owned()))
+            Err((format!("column {number} is empty"), "delete the line, or write a duration into it".to_owned()))
         }
         Some(cell) => Ok(cell),
         None => {

@@ -1,13 +1,13 @@
 //! What each file format contains, and the error messages for invalid lines.
 
-use super::delays::DelayFileError;
+use super::durations::DurationFileError;
 use super::{Column, Empirical, Format, Unit};
 use crate::config::{Diagnostics, Document, FileLoader, InputFiles, Table, read_table};
 
 fn in_column(format: Format, text: &str, column: Column) -> Result<Vec<u64>, String> {
     match format.read_values("log", text, Some(&column), Some(Unit::Us)) {
         Ok(values) => Ok(values.iter().map(|value| value.nanos()).collect()),
-        Err(DelayFileError { key, reason, help }) => Err(format!("{key}: {reason} = {help}")),
+        Err(DurationFileError { key, reason, help }) => Err(format!("{key}: {reason} = {help}")),
     }
 }
 
@@ -59,7 +59,7 @@ fn an_invalid_column_is_reported_with_its_line() {
         ("a,b\n1,2\n", Column::Numbered(2), "line 1 of log: `b` is not a number = if this line is a heading"),
         ("a,b\n1,\n", named("b"), "line 2 of log: column 2 is empty"),
         ("a,b\r\n1,2\r\n\r\n3,NA\r\n", named("b"), "line 4 of log: `NA` is not a number"),
-        ("a,b\n1,-2\n", named("b"), "line 2 of log: `-2` is not a valid delay"),
+        ("a,b\n1,-2\n", named("b"), "line 2 of log: `-2` is not a valid duration"),
         ("a,b\n1,2ms\n", named("b"), "line 2 of log: `2ms` is not a number = the cells contain units"),
         ("a,b\n\"x\ny\",1\n3,4 5\n", named("b"), "line 4 of log: `4 5` is not a number"),
     ] {
@@ -74,9 +74,9 @@ fn the_description_names_the_source() {
     for (text, keys, line) in [
         (ping, "format = \"ping\"", "half of 2 round trips from log"),
         ("GC(0) Pause Full 3ms", "format = \"jvm-gc\"", "1 pause from log"),
-        ("1ms\n2ms\n", "", "2 delays from log"),
-        ("a,b\n1ms,x\n", "format = \"csv\"\ncolumn = \"a\"", "1 delay from column a of log"),
-        ("1ms\tx\n", "format = \"tsv\"\ncolumn = 1", "1 delay from column 1 of log"),
+        ("1ms\n2ms\n", "", "2 durations from log"),
+        ("a,b\n1ms,x\n", "format = \"csv\"\ncolumn = \"a\"", "1 duration from column a of log"),
+        ("1ms\tx\n", "format = \"tsv\"\ncolumn = 1", "1 duration from column 1 of log"),
     ] {
         assert_eq!(distribution(text, keys), Ok(format!("empirical, {line}")), "{keys}");
     }

@@ -43,7 +43,7 @@ fn draws_follow_the_mean() {
         let distribution = distribution(keys);
         let seconds: Vec<f64> = draws(&distribution).into_iter().map(Span::seconds).collect();
         let mean = seconds.iter().sum::<f64>() / DRAWS as f64;
-        let squares: f64 = seconds.iter().map(|delay| (delay - mean) * (delay - mean)).sum();
+        let squares: f64 = seconds.iter().map(|duration| (duration - mean) * (duration - mean)).sum();
         let error = (squares / DRAWS as f64).sqrt() / (DRAWS as f64).sqrt();
         let (difference, allowed) = ((mean - distribution.mean()).abs(), 4.0 * error + 1e-9);
         assert!(
@@ -71,14 +71,14 @@ fn the_cdf_reaches_each_level_at_its_quantile() {
     for (keys, _) in DISTRIBUTIONS {
         let distribution = distribution(keys);
         for level in [1e-6, 0.001, 0.1, 0.25, 1.0 / 3.0, 0.5, 0.75, 0.9, 0.99, 0.9999, 1.0] {
-            let delay = distribution.quantile(level);
-            let reached = distribution.cdf(delay * (1.0 + 1e-11));
+            let duration = distribution.quantile(level);
+            let reached = distribution.cdf(duration * (1.0 + 1e-11));
             assert!(
                 reached >= level - 1e-10,
                 "{distribution}: the cdf is {reached} at the quantile of {level}"
             );
-            if delay > distribution.quantile(0.0) {
-                let below = distribution.cdf(delay.min(1e300) * (1.0 - 1e-11) - 1e-18);
+            if duration > distribution.quantile(0.0) {
+                let below = distribution.cdf(duration.min(1e300) * (1.0 - 1e-11) - 1e-18);
                 assert!(
                     below <= level + 1e-10,
                     "{distribution}: the cdf is {below} below the quantile of {level}"
@@ -169,9 +169,12 @@ fn extreme_parameters_give_valid_numbers() {
             }
             assert!(distribution.mean() >= 0.0, "{distribution}: mean {}", distribution.mean());
             for level in [0.0, 1e-9, 0.5, 0.999_999, 1.0] {
-                let delay = distribution.quantile(level);
-                assert!(delay >= 0.0, "{distribution}: quantile {delay} of {level}");
-                assert!((0.0..=1.0).contains(&distribution.cdf(delay)), "{distribution}: cdf at {delay}");
+                let duration = distribution.quantile(level);
+                assert!(duration >= 0.0, "{distribution}: quantile {duration} of {level}");
+                assert!(
+                    (0.0..=1.0).contains(&distribution.cdf(duration)),
+                    "{distribution}: cdf at {duration}"
+                );
             }
         }
     }
@@ -182,8 +185,8 @@ fn the_tail_is_one_minus_the_cdf() {
     for (keys, _) in DISTRIBUTIONS {
         let distribution = distribution(keys);
         for level in [0.0, 0.001, 0.3, 0.5, 0.9, 0.999, 1.0] {
-            let delay = distribution.quantile(level);
-            for seconds in [0.0, 0.5 * delay, delay, 1.5 * delay] {
+            let duration = distribution.quantile(level);
+            for seconds in [0.0, 0.5 * duration, duration, 1.5 * duration] {
                 let sum = distribution.cdf(seconds) + distribution.tail(seconds);
                 assert!((sum - 1.0).abs() < 1e-11, "{distribution}: at {seconds} the two add up to {sum}");
             }

@@ -1,4 +1,4 @@
-//! Errors in files of delays name the line.
+//! Errors in files of durations name the line.
 
 use std::fs;
 use std::path::PathBuf;
@@ -27,22 +27,37 @@ impl Drop for Folder {
 fn errors_name_the_line() {
     let folder = Folder::new("wrong");
     for (bytes, unit, reason, help) in [
-        (&b""[..], "", "delays.txt holds no delays", "write one delay per line, such as 12.3ms"),
-        (b"# only\n\n", "", "delays.txt holds no delays", "write one delay per line"),
-        (b"latency\n1ms\n", "", "line 1 of delays.txt: `latency` is not a duration", "put # before headings"),
-        (b"1ms\n\n12.3\n", "", "line 3 of delays.txt: `12.3` is a number without a unit", "unit = \"ms\""),
-        (b"1ms,2ms\n", "", "line 1 of delays.txt: `1ms,2ms` is not a duration", "one duration per line"),
-        (b"1ms\n1,5ms\n", "", "line 2 of delays.txt: `1,5ms` is not a duration", "one duration per line"),
+        (&b""[..], "", "durations.txt holds no durations", "write one duration per line, such as 12.3ms"),
+        (b"# only\n\n", "", "durations.txt holds no durations", "write one duration per line"),
+        (
+            b"latency\n1ms\n",
+            "",
+            "line 1 of durations.txt: `latency` is not a duration",
+            "put # before headings",
+        ),
+        (b"1ms\n\n12.3\n", "", "line 3 of durations.txt: `12.3` is a number without a unit", "unit = \"ms\""),
+        (b"1ms,2ms\n", "", "line 1 of durations.txt: `1ms,2ms` is not a duration", "one duration per line"),
+        (b"1ms\n1,5ms\n", "", "line 2 of durations.txt: `1,5ms` is not a duration", "one duration per line"),
         (b"0.5ns\n", "", "`0.5ns` is finer than a nanosecond", "one duration per line"),
         (b"3651d\n", "", "at most ten years", "one duration per line"),
-        (b"1ms\nab\xff\n", "", "line 2 of delays.txt is not UTF-8", "plain text"),
-        (b"\xff\xfe1\0\n\0", "", "delays.txt is encoded in UTF-16", "save it as UTF-8"),
+        (b"1ms\nab\xff\n", "", "line 2 of durations.txt is not UTF-8", "plain text"),
+        (b"\xff\xfe1\0\n\0", "", "durations.txt is encoded in UTF-16", "save it as UTF-8"),
         (b"\x1b[31m\n", "", "`\\u{1b}[31m` is not a duration", "one duration per line"),
-        (b"12.3\n-1\n", "ms", "line 2 of delays.txt: `-1` is not a valid delay", "between 0 and ten years"),
-        (b"1e300\n", "ns", "line 1 of delays.txt: `1e300` is not a valid delay", "between 0 and ten years"),
-        (b"nan\n", "s", "line 1 of delays.txt: `nan` is not a valid delay", "between 0 and ten years"),
-        (b"12.3ms\n", "ms", "line 1 of delays.txt: `12.3ms` is not a number", "leave out unit"),
-        (b"ms\n", "ms", "line 1 of delays.txt: `ms` is not a number", "put # before headings"),
+        (
+            b"12.3\n-1\n",
+            "ms",
+            "line 2 of durations.txt: `-1` is not a valid duration",
+            "between 0 and ten years",
+        ),
+        (
+            b"1e300\n",
+            "ns",
+            "line 1 of durations.txt: `1e300` is not a valid duration",
+            "between 0 and ten years",
+        ),
+        (b"nan\n", "s", "line 1 of durations.txt: `nan` is not a valid duration", "between 0 and ten years"),
+        (b"12.3ms\n", "ms", "line 1 of durations.txt: `12.3ms` is not a number", "leave out unit"),
+        (b"ms\n", "ms", "line 1 of durations.txt: `ms` is not a number", "put # before headings"),
         (
             b"1\n",
             "parsecs",
@@ -50,8 +65,8 @@ fn errors_name_the_line() {
             "it can be \"ns\", \"us\", \"ms\", \"s\"",
         ),
     ] {
-        fs::write(folder.0.join("delays.txt"), bytes).unwrap();
-        let mut keys = "kind = \"empirical\"\nfile = \"delays.txt\"\n".to_owned();
+        fs::write(folder.0.join("durations.txt"), bytes).unwrap();
+        let mut keys = "kind = \"empirical\"\nfile = \"durations.txt\"\n".to_owned();
         if !unit.is_empty() {
             keys += &format!("unit = \"{unit}\"\n");
         }
@@ -90,10 +105,10 @@ fn files_from_all_systems_are_read() {
         (b"+1\n2.5e-1\n", "us", 0.625e-6),
         (b"0.1234567890123456789\n", "s", 0.123_456_789),
     ] {
-        fs::write(folder.0.join("delays.txt"), bytes).unwrap();
+        fs::write(folder.0.join("durations.txt"), bytes).unwrap();
         let unit = if unit.is_empty() { String::new() } else { format!("unit = \"{unit}\"") };
         let distribution =
-            read_in(&folder.0, &format!("kind = \"empirical\"\nfile = \"delays.txt\"\n{unit}")).unwrap();
+            read_in(&folder.0, &format!("kind = \"empirical\"\nfile = \"durations.txt\"\n{unit}")).unwrap();
         assert!(
             (distribution.mean() - mean).abs() <= 1e-12 * mean,
             "{distribution}: mean {}",

@@ -129,10 +129,10 @@ const EXPECTED_VALUES: &[Row] = &[
 
 #[test]
 fn cdf_quantile_and_mean_have_the_expected_values() {
-    for (keys, (delay, share), (level, quantile), mean) in EXPECTED_VALUES {
+    for (keys, (duration, share), (level, quantile), mean) in EXPECTED_VALUES {
         let distribution = distribution(keys);
         for (what, actual, expected) in [
-            ("cdf", distribution.cdf(*delay), *share),
+            ("cdf", distribution.cdf(*duration), *share),
             ("quantile", distribution.quantile(*level), *quantile),
             ("mean", distribution.mean(), *mean),
         ] {

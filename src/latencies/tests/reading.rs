@@ -79,7 +79,7 @@ const WRONG: &[(&str, &str, &str)] = &[
         "this deviation implies a sigma of 1e-9; it must lie between 0.000001 and 20",
         "kind = \"constant\"",
     ),
-    ("kind = \"empirical\"", "needs `file`", "write file = \"delays.txt\""),
+    ("kind = \"empirical\"", "needs `file`", "write file = \"durations.txt\""),
     ("kind = \"empirical\"\nfile = 3", "expected a text in quotes, found 3", ""),
     ("kind = \"mixture\"", "latency kind \"mixture\" needs `parts`", "write parts = [{ kind ="),
     ("kind = \"mixture\"\nparts = []", "expected a list of tables, found an empty list", "write parts = [{"),
@@ -183,7 +183,7 @@ fn a_distribution_describes_itself() {
         ("kind = \"gamma\"\nmean = \"5ms\"\nshape = 2", "gamma, mean 5ms, shape 2"),
         ("kind = \"weibull\"\nscale = \"5ms\"\nshape = 2", "weibull, scale 5ms, shape 2"),
         ("kind = \"pareto\"\nscale = \"5ms\"\nshape = 2", "pareto, scale 5ms, shape 2"),
-        ("kind = \"empirical\"\nfile = \"durations.txt\"", "empirical, 5 delays from durations.txt"),
+        ("kind = \"empirical\"\nfile = \"durations.txt\"", "empirical, 5 durations from durations.txt"),
         (
             "kind = \"mixture\"\nparts = [{ weight = 2, kind = \"constant\", value = \"1ms\" }, \
              { weight = 1, kind = \"exponential\", mean = \"1s\" }]",

@@ -40,7 +40,7 @@ fn all(reference: &[RunRecord], other: &[RunRecord], are_paired: bool) -> Vec<Me
 }
 
 fn one(all: &[MetricDifference], name: &str) -> MetricDifference {
-    *all.iter().find(|difference| difference.measure.name == name).expect("the metric exists")
+    *all.iter().find(|difference| difference.metric.name == name).expect("the metric exists")
 }
 
 fn ends(gap: Option<ComparisonEstimate>) -> Option<(f64, f64)> {
@@ -56,10 +56,10 @@ fn differences_and_ratios_agree_with_the_values() {
     let reference = [run(&[3, 5], 2, 100, 4), run(&[4], 12, 120, 9), run(&[6, 6, 7], 7, 90, 2)];
     let other = [run(&[2, 5], 30, 300, 12), run(&[4], 41, 360, 10), run(&[5, 5, 7], 20, 270, 20)];
     for are_paired in [true, false] {
-        for MetricDifference { measure, value, reference, difference, ratio, .. } in
+        for MetricDifference { metric, value, reference, difference, ratio, .. } in
             all(&reference, &other, are_paired)
         {
-            let name = measure.name;
+            let name = metric.name;
             let (Some(value), Some(reference)) = (value, reference) else { continue };
             if let Some(gap) = difference {
                 let apart = gap.estimate.value - (value - reference);

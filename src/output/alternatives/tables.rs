@@ -22,15 +22,15 @@ impl Alternatives<'_> {
             let why = if shows_best { ": no other was both faster and less often wrong" } else { "" };
             notes.push(format!("{} of {} {}s are shown{why}.", shown.len(), self.all.len(), self.noun));
         }
-        if shown.iter().any(|index| self.all[*index].measures.value("false_positives") == 0.0) {
+        if shown.iter().any(|index| self.all[*index].metrics.value("false_positives") == 0.0) {
             notes.push("< is the upper limit (95 %) where no false positive was seen.".to_owned());
         }
         let mut blocks = vec![Block::Table(self.main_table(&shown)), Block::Note(notes.join(" "))];
-        blocks.extend(self.all.iter().find_map(|one| few_runs_note(one.measures.replications)));
+        blocks.extend(self.all.iter().find_map(|one| few_runs_note(one.metrics.replications)));
         blocks
     }
 
-    /// All alternatives, with intervals and further measures.
+    /// All alternatives, with intervals and further metrics.
     pub(in crate::output) fn details(&self) -> Section {
         let shown = evenly_spaced(&self.indices(), DETAIL_ROWS);
         let criterion = self.false_positives();
@@ -38,11 +38,10 @@ impl Alternatives<'_> {
             &shown,
             &["#crashes\ndetected", "#mean detection time\n(95 % interval)", "#by all\nobservers"],
             |one| {
-                let (detected, undetected) =
-                    (one.measures.value("detected"), one.measures.value("undetected"));
+                let (detected, undetected) = (one.metrics.value("detected"), one.metrics.value("undetected"));
                 vec![
                     format!("{}/{}", format_number(detected), format_number(detected + undetected)),
-                    one.cell(DETECTION.measure, |mean| format_estimate(mean, short_duration)),
+                    one.cell(DETECTION.metric, |mean| format_estimate(mean, short_duration)),
                     one.cell("detection_all_s_mean", |mean| short_duration(mean.value)),
                 ]
             },
@@ -59,7 +58,7 @@ impl Alternatives<'_> {
                 }),
                 one.calculated.map_or("-".to_owned(), short_number),
                 one.cell("false_downtime_s", |total| {
-                    short_duration(total.value / f64::from(one.measures.replications))
+                    short_duration(total.value / f64::from(one.metrics.replications))
                 }),
             ]
         });
@@ -81,16 +80,16 @@ impl Alternatives<'_> {
             shown,
             &["#detection\ntime, mean", "#p99", &heading(criterion), "#messages\nper s", "#bytes"],
             |one| {
-                let undetected = one.measures.value("undetected");
+                let undetected = one.metrics.value("undetected");
                 vec![
                     match undetected {
-                        0.0 => one.cell(DETECTION.measure, |mean| with_margin(mean, short_duration)),
+                        0.0 => one.cell(DETECTION.metric, |mean| with_margin(mean, short_duration)),
                         count => format!("{} undetected", format_number(count)),
                     },
                     one.cell("detection_s_p99", |p99| short_duration(p99.value)),
                     one.false_positives(criterion, |rate| value_or_limit(rate, short_number)),
-                    one.cell(MESSAGES.measure, |rate| (MESSAGES.format)(rate.value)),
-                    one.cell(BYTES.measure, |rate| (BYTES.format)(rate.value)),
+                    one.cell(MESSAGES.metric, |rate| (MESSAGES.format)(rate.value)),
+                    one.cell(BYTES.metric, |rate| (BYTES.format)(rate.value)),
                 ]
             },
         )
@@ -119,18 +118,18 @@ impl Alternatives<'_> {
 
 /// The heading of the column of false positives.
 fn heading(criterion: Criterion) -> String {
-    let unit = if criterion.measure == PER_RUN.measure { "run" } else { "node-day" };
+    let unit = if criterion.metric == PER_RUN.metric { "run" } else { "node-day" };
     format!("#false\npositives\nper {unit}")
 }
 
 impl Alternative {
-    fn cell(&self, measure: &str, format: impl Fn(Estimate) -> String) -> String {
-        self.measures.estimate(measure).map_or("-".to_owned(), format)
+    fn cell(&self, metric: &str, format: impl Fn(Estimate) -> String) -> String {
+        self.metrics.estimate(metric).map_or("-".to_owned(), format)
     }
 
     /// The false positives. An alternative without a rate has their number instead.
     fn false_positives(&self, criterion: Criterion, format: fn(Estimate) -> String) -> String {
-        let per_run = || self.cell(PER_RUN.measure, |count| format!("{} per run", format(count)));
-        self.measures.estimate(criterion.measure).map_or_else(per_run, format)
+        let per_run = || self.cell(PER_RUN.metric, |count| format!("{} per run", format(count)));
+        self.metrics.estimate(criterion.metric).map_or_else(per_run, format)
     }
 }

@@ -7,7 +7,7 @@ use super::rows::differences_table;
 use crate::files::ResultsFolder;
 use crate::output::summary::{Summary, write_csv};
 
-/// Writes the measures and the differences.
+/// Writes the metrics and the differences.
 pub fn write_comparison(
     folder: &ResultsFolder,
     compared: &[ComparedScenario],

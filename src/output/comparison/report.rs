@@ -3,7 +3,7 @@
 use super::ComparedScenario;
 use crate::engine::digest::Digest;
 use crate::metrics::MetricDifference;
-use crate::output::alternatives::{Alternative, Alternatives, BYTES, DETECTION, MESSAGES, MainMeasures};
+use crate::output::alternatives::{Alternative, Alternatives, BYTES, DETECTION, MESSAGES, MainMetrics};
 use crate::report::{Block, Report, Section};
 use crate::statistics::{Estimate, Interval};
 use crate::units::numbers::{format_ratio, format_seconds_in_one_unit, short_duration, short_number};
@@ -18,16 +18,16 @@ pub fn comparison_report(compared: &[ComparedScenario], command: String) -> Repo
         Alternative {
             labels: vec![name.clone()],
             name,
-            measures: MainMeasures::of(&one.summary),
+            metrics: MainMetrics::of(&one.summary),
             conditions: one.conditions.clone(),
             calculated: None,
         }
     });
-    let pairs_differ = |[one, other]: [usize; 2], measure: &str| {
+    let pairs_differ = |[one, other]: [usize; 2], metric: &str| {
         compared[one]
             .differences(&compared[other])
             .iter()
-            .any(|found| found.measure.name == measure && is_measurable(found))
+            .any(|found| found.metric.name == metric && is_measurable(found))
     };
     let scenarios = Alternatives {
         noun: "scenario",
@@ -84,12 +84,12 @@ fn is_measurable(found: &MetricDifference) -> bool {
     interval.is_some_and(|Interval { low, high }| low > 0.0 || high < 0.0)
 }
 
-/// The differences in the main measures.
+/// The differences in the main metrics.
 pub(super) fn difference_facts(differences: &[MetricDifference]) -> Vec<(String, String)> {
     let find = |name: &str| {
         differences
             .iter()
-            .find(|found| found.measure.name == name && found.value.and(found.reference).is_some())
+            .find(|found| found.metric.name == name && found.value.and(found.reference).is_some())
     };
     let values = |found: &MetricDifference| (found.value, found.reference);
     let mean = find("detection_s_mean");
@@ -105,8 +105,8 @@ pub(super) fn difference_facts(differences: &[MetricDifference]) -> Vec<(String,
             false_positives.and_then(|found| ratio_text(found, "many")),
         ),
         ("false downtime", downtime.and_then(|found| ratio_text(found, "much"))),
-        ("messages", find(MESSAGES.measure).and_then(|found| ratio_text(found, "many"))),
-        ("bytes", find(BYTES.measure).and_then(|found| ratio_text(found, "many"))),
+        ("messages", find(MESSAGES.metric).and_then(|found| ratio_text(found, "many"))),
+        ("bytes", find(BYTES.metric).and_then(|found| ratio_text(found, "many"))),
     ];
     facts.into_iter().filter_map(|(name, text)| Some((name.to_owned(), text?))).collect()
 }

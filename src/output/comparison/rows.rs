@@ -1,4 +1,4 @@
-//! The table `differences.csv`: a row for each measure of each scenario but the first, which is the reference.
+//! The table `differences.csv`: a row for each metric of each scenario but the first, which is the reference.
 
 use super::ComparedScenario;
 use crate::metrics::{IntervalMethod, MetricDifference, NoIntervalReason};
@@ -10,7 +10,7 @@ use crate::units::numbers::precise_number;
 const COLUMNS: [&str; 15] = [
     "scenario",
     "reference",
-    "measure",
+    "metric",
     "value",
     "reference_value",
     "difference",
@@ -26,7 +26,7 @@ const COLUMNS: [&str; 15] = [
 ];
 
 /// The differences of all scenarios from the first.
-pub fn differences_table(compared: &[ComparedScenario]) -> DataTable {
+pub(super) fn differences_table(compared: &[ComparedScenario]) -> DataTable {
     DataTable { columns: COLUMNS.map(str::to_owned).to_vec(), rows: rows(compared) }
 }
 
@@ -34,7 +34,7 @@ fn rows(compared: &[ComparedScenario]) -> Vec<Vec<String>> {
     let Some((reference, others)) = compared.split_first() else { return Vec::new() };
     let of = |other: &ComparedScenario| -> Vec<Vec<String>> {
         let differences = other.differences(reference).into_iter();
-        // A measure that neither scenario has gets no row.
+        // A metric that neither scenario has gets no row.
         let exists = |difference: &MetricDifference| difference.value.or(difference.reference).is_some();
         differences.filter(exists).map(|difference| cells(reference, other, &difference)).collect()
     };
@@ -50,7 +50,7 @@ fn cells(
     let mut cells = vec![
         other.summary.name.clone(),
         reference.summary.name.clone(),
-        difference.measure.name.to_owned(),
+        difference.metric.name.to_owned(),
         value(difference.value),
         value(difference.reference),
     ];

@@ -58,7 +58,7 @@ fn record(number: usize, run: &Run) -> RunRecord {
     let mut traffic = MessageCounts::new(&["heartbeat"], 0);
     traffic.sent = vec![run.sent];
     RunRecord {
-        replication: number as u32,
+        number: number as u32,
         outcome,
         traffic,
         counted_s: 100.0,
@@ -151,8 +151,8 @@ fn difference_rows_are_complete() {
     let mut csv = Vec::new();
     differences_table(&both).write_csv(&mut csv).expect("memory takes anything");
     let csv = String::from_utf8(csv).expect("it is text");
-    let row = |measure: &str| {
-        let begins = format!("B,A,{measure},");
+    let row = |metric: &str| {
+        let begins = format!("B,A,{metric},");
         csv.lines().find(|line| line.starts_with(&begins)).map(str::to_owned)
     };
     let mean = row("detection_s_mean").expect("a row");
@@ -165,6 +165,6 @@ fn difference_rows_are_complete() {
     let mut json = Vec::new();
     differences_table(&both).write_json(&mut json).expect("memory takes anything");
     let json = String::from_utf8(json).expect("it is text");
-    assert_eq!(json.matches("\"measure\": \"").count(), csv.lines().count() - 1);
+    assert_eq!(json.matches("\"metric\": \"").count(), csv.lines().count() - 1);
     assert!(json.contains("\"method\": \"paired\",\n    \"note\": null"), "{json}");
 }

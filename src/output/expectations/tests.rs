@@ -1,4 +1,4 @@
-//! Tests that expectations are checked against the less favourable end of the interval, for every kind of measure.
+//! Tests that expectations are checked against the less favourable end of the interval, for every kind of metric.
 
 use std::path::Path;
 
@@ -18,7 +18,7 @@ const HOUR: u64 = 3600;
 fn quiet_run() -> RunRecord {
     let (pair_nanos, node_nanos) = (nanos(10 * HOUR), nanos(10 * HOUR));
     RunRecord {
-        replication: 0,
+        number: 0,
         outcome: Outcome { pair_nanos, node_nanos, ..Outcome::default() },
         traffic: MessageCounts::new(&["heartbeat"], 0),
         counted_s: HOUR as f64,
@@ -67,18 +67,18 @@ fn run_with_detections(detection_s: impl IntoIterator<Item = u64>) -> RunRecord 
     run
 }
 
-/// The expectation for `measure` with the bounds `bound`, as written in a scenario.
-fn expectation(measure: &str, bound: &str) -> Expectation {
+/// The expectation for `metric` with the bounds `bound`, as written in a scenario.
+fn expectation(metric: &str, bound: &str) -> Expectation {
     let text = format!(
         "cluster.nodes = 2\ntopology.kind = \"pairs\"\ndetector = {{ kind = \"timeout\", timeout = \"3s\" }}\n\
-         expect = [{{ measure = \"{measure}\", {bound} }}]"
+         expect = [{{ metric = \"{metric}\", {bound} }}]"
     );
     let document = Document::parse("expectation.toml", &text).expect("valid TOML");
     let scenario = Scenario::read(&document, Path::new("")).expect("a valid scenario");
     scenario.expectations[0].clone()
 }
 
-fn check(measure: &str, bound: &str, records: &[RunRecord]) -> ExpectationResult {
+fn check(metric: &str, bound: &str, records: &[RunRecord]) -> ExpectationResult {
     let summary = Summary {
         name: "expectation".to_owned(),
         seed: 1,
@@ -87,10 +87,10 @@ fn check(measure: &str, bound: &str, records: &[RunRecord]) -> ExpectationResult
         calculated: None,
         digest: Digest::default(),
     };
-    check_expectation(&expectation(measure, bound), &summary)
+    check_expectation(&expectation(metric, bound), &summary)
 }
 
-/// Each kind of measure is checked with two bounds. The first lies between the estimate and the worse end of the
+/// Each kind of metric is checked with two bounds. The first lies between the estimate and the worse end of the
 /// interval, so it is not met. The second lies beyond that end, so it is met.
 #[test]
 fn expectations_use_the_less_favourable_interval_end() {
@@ -106,7 +106,7 @@ fn expectations_use_the_less_favourable_interval_end() {
         (run.traffic.busiest_node_messages, run.traffic.handled_messages) = (waited, 1000);
     }
     let mut wrong = Vec::new();
-    for (measure, unmet, met, words, records) in [
+    for (metric, unmet, met, words, records) in [
         (
             "wrong_opinions",
             "below = 16",
@@ -228,7 +228,7 @@ fn expectations_use_the_less_favourable_interval_end() {
             &waiting,
         ),
     ] {
-        let (no, yes) = (check(measure, unmet, records), check(measure, met, records));
+        let (no, yes) = (check(metric, unmet, records), check(metric, met, records));
         let says = |expectation_result: &ExpectationResult| expectation_result.text.contains(words);
         if no.met || !yes.met || !says(&no) || !says(&yes) {
             wrong.push(format!("{words}\n  {}\n  {}", no.text, yes.text));
@@ -271,7 +271,7 @@ fn expectations_with_two_bounds_use_both_interval_ends() {
 #[test]
 fn unobserved_events_are_judged_by_their_upper_limit() {
     let quiet_run = [quiet_run(), quiet_run(), quiet_run()];
-    for (measure, bound, met, words) in [
+    for (metric, bound, met, words) in [
         ("wrong_opinions", "below = 3", true, "none was seen, judged by 2.996, the upper end"),
         ("wrong_opinions", "below = 2.9", false, "none was seen, judged by 2.996, the upper end"),
         ("wrong_opinions_loss", "below = 2.9", false, "none was seen, judged by 2.996"),
@@ -303,7 +303,7 @@ fn unobserved_events_are_judged_by_their_upper_limit() {
         ),
         ("elections", "below = 1", false, "there is nothing to measure, because it never happened or cannot"),
     ] {
-        let expectation_result = check(measure, bound, &quiet_run);
+        let expectation_result = check(metric, bound, &quiet_run);
         assert_eq!(expectation_result.met, met, "{}", expectation_result.text);
         assert!(expectation_result.text.contains(words), "{}", expectation_result.text);
     }
@@ -320,7 +320,7 @@ fn missing_interval_ends_fail_with_advice() {
     };
     let queues = [waiting(quiet_run()), waiting(quiet_run())];
     let single_run = [run_with_wrong_opinions(5)];
-    for (measure, bound, words, records) in [
+    for (metric, bound, words, records) in [
         ("detection_s_p99", "below = \"1h\"", "at least 368 detected crashes", &runs_with_crashes[..]),
         ("detection_s_p999", "below = \"1h\"", "at least 3688 detected crashes", &runs_with_crashes),
         (
@@ -341,7 +341,7 @@ fn missing_interval_ends_fail_with_advice() {
         ("false_downtime_s", "below = 1000", "one run gives no interval", &single_run),
         ("messages_per_s", "below = 1000", "one run gives no interval", &single_run),
     ] {
-        let expectation_result = check(measure, bound, records);
+        let expectation_result = check(metric, bound, records);
         assert!(
             !expectation_result.met && expectation_result.text.contains(words),
             "{}",

@@ -239,7 +239,7 @@ impl RunReport<'_> {
         let scenario = self.scenario;
         let counted = Time::ZERO + scenario.warmup..Time::ZERO + scenario.duration;
         self.total(|run: &RunRecord| {
-            let streams = RandomStreams::new(scenario.seed, run.replication.into());
+            let streams = RandomStreams::new(scenario.seed, run.number.into());
             let events = plan_all(&scenario.faults, &scenario.cluster(), counted.end, streams);
             events
                 .iter()

@@ -30,18 +30,10 @@ impl<'a> RunFiles<'a> {
         scenario: &'a Scenario,
         with_traffic: bool,
     ) -> io::Result<RunFiles<'a>> {
-        let detections = [
-            "replication",
-            "node",
-            "crash_s",
-            "observers",
-            "outcome",
-            "detection_s",
-            "already_dead",
-            "restart_s",
-        ];
+        let detections =
+            ["run", "node", "crash_s", "observers", "outcome", "detection_s", "already_dead", "restart_s"];
         let wrong_opinions = [
-            "replication",
+            "run",
             "observer",
             "subject",
             "start_s",
@@ -56,7 +48,7 @@ impl<'a> RunFiles<'a> {
             "late_s",
         ];
         let messages = [
-            "replication",
+            "run",
             "kind",
             "messages_sent",
             "messages_delivered",
@@ -65,7 +57,7 @@ impl<'a> RunFiles<'a> {
             "messages_dropped",
             "messages_per_node_per_s",
         ];
-        let mut traffic = vec!["replication".to_owned(), "second".to_owned()];
+        let mut traffic = vec!["run".to_owned(), "second".to_owned()];
         traffic.extend(scenario.topology.message_kinds().iter().map(|kind| format!("{kind}_sent")));
         Ok(RunFiles {
             scenario,
@@ -86,14 +78,14 @@ impl<'a> RunFiles<'a> {
 
 impl RunSink for RunFiles<'_> {
     fn add(&mut self, record: &RunRecord) -> io::Result<()> {
-        let (scenario, replication) = (self.scenario, record.replication.to_string());
+        let (scenario, run) = (self.scenario, record.number.to_string());
         for crash in &record.outcome.crashes {
             for class in DetectedBy::ALL {
-                self.detections.write_record(detection_cells(scenario, &replication, crash, class))?;
+                self.detections.write_record(detection_cells(scenario, &run, crash, class))?;
             }
         }
         for wrong_opinion in &record.outcome.wrong_opinions {
-            self.wrong_opinions.write_record(wrong_opinion_cells(scenario, &replication, wrong_opinion))?;
+            self.wrong_opinions.write_record(wrong_opinion_cells(scenario, &run, wrong_opinion))?;
         }
         self.wrong_opinions_left_out +=
             record.outcome.wrong_opinions_total() - record.outcome.wrong_opinions.len() as u64;
@@ -102,7 +94,7 @@ impl RunSink for RunFiles<'_> {
         }
         if let Some(traffic) = &mut self.traffic {
             for (second, counts) in record.traffic.by_second.iter().enumerate() {
-                let mut cells = vec![replication.clone(), second.to_string()];
+                let mut cells = vec![run.clone(), second.to_string()];
                 cells.extend(counts.iter().map(u64::to_string));
                 traffic.write_record(cells)?;
             }
@@ -118,12 +110,7 @@ fn table(folder: &ResultsFolder, name: &str, columns: &[impl AsRef<[u8]>]) -> io
     Ok(table)
 }
 
-fn detection_cells(
-    scenario: &Scenario,
-    replication: &str,
-    crash: &CrashRecord,
-    class: DetectedBy,
-) -> [String; 8] {
+fn detection_cells(scenario: &Scenario, run: &str, crash: &CrashRecord, class: DetectedBy) -> [String; 8] {
     let declared = class.detection_time(crash);
     let outcome = match crash.outcome(declared) {
         CrashOutcome::Detected => "detected",
@@ -131,7 +118,7 @@ fn detection_cells(
         CrashOutcome::Pending => "pending",
     };
     [
-        replication.to_owned(),
+        run.to_owned(),
         scenario.node_name(crash.node),
         time_cell(Some(crash.at)),
         class.word().to_owned(),
@@ -142,10 +129,10 @@ fn detection_cells(
     ]
 }
 
-fn wrong_opinion_cells(scenario: &Scenario, replication: &str, wrong_opinion: &WrongOpinion) -> [String; 13] {
+fn wrong_opinion_cells(scenario: &Scenario, run: &str, wrong_opinion: &WrongOpinion) -> [String; 13] {
     let WrongOpinion { pair, start, end, ending, cause, last_heartbeat, missing, late } = *wrong_opinion;
     [
-        replication.to_owned(),
+        run.to_owned(),
         scenario.node_name(pair.observer),
         scenario.node_name(pair.subject),
         time_cell(Some(start)),
@@ -168,7 +155,7 @@ fn message_cells(record: &RunRecord, kind: usize) -> [String; 8] {
         false => String::new(),
     };
     [
-        record.replication.to_string(),
+        record.number.to_string(),
         traffic.kinds[kind].to_owned(),
         traffic.sent[kind].to_string(),
         traffic.delivered[kind].to_string(),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::CellRow;
 use crate::output::alternatives::{
-    Alternative, Alternatives, BYTES, Criterion, DETECTION, MainMeasures, evenly_spaced,
+    Alternative, Alternatives, BYTES, Criterion, DETECTION, MainMetrics, evenly_spaced,
 };
 use crate::output::charts::{
     finite_interval, is_bound, number_axis, plotted_value, round_for_chart, time_axis, value_or_limit,
@@ -43,7 +43,7 @@ impl SweepReport {
             self.settings.push(Alternative {
                 name: String::new(),
                 labels: row.labels.clone(),
-                measures: MainMeasures::of(&row.summary),
+                metrics: MainMetrics::of(&row.summary),
                 conditions: row.conditions.clone(),
                 calculated: row.calculated_false_positives,
             });

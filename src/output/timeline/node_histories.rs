@@ -43,7 +43,7 @@ pub(in crate::output) struct NodeHistories {
     /// The opinions that a node is suspected or dead.
     pub(in crate::output) opinions: Vec<TimeRange<OpinionChange>>,
     /// The periods in which an observer had declared a subject dead for the cluster.
-    pub(super) declarations: Vec<TimeRange<Pair>>,
+    pub(super) verdicts: Vec<TimeRange<Pair>>,
     /// The periods in which a node was the leader.
     pub(in crate::output) leadership: Vec<TimeRange<NodeId>>,
 }
@@ -69,7 +69,7 @@ impl NodeHistories {
                     }
                 }
                 Event::OpinionChanged(value) => histories.opinions.push(TimeRange { from, until, value }),
-                Event::DeclaredDead(value) => histories.declarations.push(TimeRange { from, until, value }),
+                Event::DeclaredDead(value) => histories.verdicts.push(TimeRange { from, until, value }),
                 Event::ElectionRoleChanged { node: value, role: ElectionRole::Leader } => {
                     histories.leadership.push(TimeRange { from, until, value });
                 }

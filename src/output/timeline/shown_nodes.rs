@@ -21,12 +21,12 @@ const MAX_OBSERVERS: usize = 3;
 const MAX_EVENTS: usize = 200_000;
 
 /// Chooses nodes that only watch, and then in turn those that crashed, had another fault, or were wrongly considered dead.
-pub(super) fn choose(scenario: &Scenario, replication: u32, outcome: &Outcome) -> Vec<NodeId> {
+pub(super) fn choose(scenario: &Scenario, run: u32, outcome: &Outcome) -> Vec<NodeId> {
     let cluster = scenario.cluster();
     let all = || (0..cluster.nodes()).map(NodeId);
     let lists = [
         distinct(outcome.crashes.iter().map(|crash| crash.node)),
-        faulty_nodes(&fault_targets(scenario, replication)),
+        faulty_nodes(&fault_targets(scenario, run)),
         most_often_wrongly_suspected(outcome),
     ];
     let in_turn = (0..MAX_LANES)
@@ -80,8 +80,8 @@ fn node_range(node: NodeId) -> Range<u32> {
 }
 
 /// The nodes affected by each fault, ordered by time.
-fn fault_targets(scenario: &Scenario, replication: u32) -> Vec<Vec<Range<u32>>> {
-    let streams = RandomStreams::new(scenario.seed, u64::from(replication));
+fn fault_targets(scenario: &Scenario, run: u32) -> Vec<Vec<Range<u32>>> {
+    let streams = RandomStreams::new(scenario.seed, u64::from(run));
     let end = Time::ZERO + scenario.duration;
     let changes = plan_all(&scenario.faults, &scenario.cluster(), end, streams);
     let targets = changes.iter().filter_map(|(_, change)| match change {

@@ -250,7 +250,7 @@ impl TraceWriter<'_, '_> {
         self.add(until, EventOrder::RangeEnd, node, end);
     }
 
-    /// Adds the declarations for the cluster.
+    /// Adds the verdicts for the cluster.
     fn add_cluster_decisions(&mut self) {
         for logged_event in &self.trace.event_log.events {
             let (Pair { observer, subject }, action) = match logged_event.event {

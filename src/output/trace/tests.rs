@@ -9,11 +9,11 @@ use serde_json::Value;
 use super::*;
 use crate::config::{Document, FileLoader};
 use crate::engine::event_log::EventFilter;
-use crate::engine::simulation::{RunControl, RunResult};
+use crate::engine::simulation::{EngineOutput, RunControl};
 use crate::runner::ScenarioRunner;
 
 /// Calls `check` with a trace of each scenario in the test folders, from 20 s to 80 s, and with the result of the run.
-fn each_trace(max_events: usize, check: impl Fn(&str, &Trace<'_>, &RunResult)) {
+fn each_trace(max_events: usize, check: impl Fn(&str, &Trace<'_>, &EngineOutput)) {
     for folder in ["tests/data/all-keys", "tests/data/trace"] {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
         for entry in std::fs::read_dir(&folder).expect("a folder") {
@@ -33,7 +33,7 @@ fn each_trace(max_events: usize, check: impl Fn(&str, &Trace<'_>, &RunResult)) {
             let outcome = simulation.simulate(0, event_filter, &RunControl::default()).expect("an outcome");
             let window = (from, until);
             let event_log = &outcome.event_log;
-            let trace = Trace { scenario: &scenario, replication: 0, window, nodes: None, event_log };
+            let trace = Trace { scenario: &scenario, run: 0, window, nodes: None, event_log };
             check(&name, &trace, &outcome);
         }
     }

@@ -126,8 +126,7 @@ pub fn write_tuning_json(tuning: &Tuning, mut to: impl Write) -> io::Result<()> 
 pub(super) fn table(tuning: &Tuning) -> DataTable {
     let (detection, rate) = goals_of(tuning);
     let mut columns = ["setting", "interval_s", "timeout_s", "messages_per_s"].map(str::to_owned).to_vec();
-    for name in
-        [format!("detection_s_{}", detection.measure()), format!("false_positives_per_{}", rate.unit())]
+    for name in [format!("detection_s_{}", detection.label()), format!("false_positives_per_{}", rate.unit())]
     {
         columns.extend(["", "_low", "_high"].map(|suffix| name.replace([' ', '-'], "_") + suffix));
     }

@@ -84,7 +84,7 @@ fn events_text<'a>(events: impl Iterator<Item = &'a LogEvent>) -> Option<String>
         let what = match event.kind {
             ReplayKind::Outage | ReplayKind::Loss => "an outage of up to",
             ReplayKind::Pause => "a pause of",
-            ReplayKind::Delay => "a delay of",
+            ReplayKind::Latency => "a delay of",
         };
         format!("{what} {} {}", short_duration(event.severity()), event.source)
     };

@@ -208,8 +208,8 @@ impl CrashExplanation<'_, '_> {
         {
             steps.add(
                 withdrawn,
-                "until an earlier declaration was withdrawn",
-                "Most of it passed before an earlier declaration was withdrawn.",
+                "until an earlier verdict was withdrawn",
+                "Most of it passed before an earlier verdict was withdrawn.",
             );
         }
         let starts_watching = |event: &Event| matches!(event, Event::WatchingStarted(pair) if context.is_observer(pair.observer));
@@ -278,9 +278,10 @@ impl CrashExplanation<'_, '_> {
             }
         };
         steps.add_with_pauses(suspected, "until the next check", advice);
-        let delayed = self.last_event(declared, |event| {
-            matches!(event, Event::DeclarationDelayed(pair) if self.context.is_observer(pair.observer))
-        });
+        let delayed = self.last_event(
+            declared,
+            |event| matches!(event, Event::VerdictDelayed(pair) if self.context.is_observer(pair.observer)),
+        );
         steps.add(
             delayed.unwrap_or(declared),
             "while it was only suspected",
@@ -288,7 +289,7 @@ impl CrashExplanation<'_, '_> {
         );
         steps.add(
             declared,
-            "while the declaration was delayed by verdict.limit",
+            "while the verdict was delayed by verdict.limit",
             "Most of it was the delay by verdict.limit. A higher rate would help, but limits false positives less.",
         );
     }

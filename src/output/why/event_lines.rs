@@ -53,7 +53,7 @@ impl EventDescriber<'_, '_> {
                 of_observer(pair.observer, format!("learns that its connection to {subject} is closed"))
             }
             Event::OpinionChanged(change) => return Some(self.opinion(position, change)),
-            Event::DeclarationDelayed(pair) => of_observer(
+            Event::VerdictDelayed(pair) => of_observer(
                 pair.observer,
                 format!("must wait before it declares {subject} dead, because of verdict.limit"),
             ),

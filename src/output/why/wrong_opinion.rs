@@ -32,11 +32,11 @@ pub(super) fn explain_wrong_opinion(
         WrongOpinionEnd::ObserverCrashed => format!("Then {observer} itself crashed."),
         WrongOpinionEnd::RunEnded => "Then the run ended.".to_owned(),
     };
-    let is_declaration = |period: &Period| {
+    let is_verdict = |period: &Period| {
         matches!(period.event, Event::DeclaredDead(_)) && period.from <= end && start <= period.until
     };
     let is_false_positive = context.scenario.topology_properties().authority == Authority::FirstObserver
-        || context.periods.iter().any(is_declaration);
+        || context.periods.iter().any(is_verdict);
     let answer = format!(
         "{observer} wrongly considered {subject} dead for {}, because {}.{}",
         if end > start { format_duration(end - start) } else { "a moment".to_owned() },
@@ -175,7 +175,7 @@ impl WrongOpinionExplanation<'_, '_> {
             self.context.clock.format(returned)
         );
         let Some(silence) = context.silence else { return format!("{text}.") };
-        // The observer measures its timeout with its own clock.
+        // The observer metrics its timeout with its own clock.
         let clock_speed = 1.0 + self.clock_drift() / 1e6;
         let timeout = silence.deadline.max(silence.since) - silence.since;
         let extra = returned.max(silence.deadline) - silence.deadline;

@@ -3,7 +3,7 @@
 use super::tables::TableCost;
 use super::{MessageCopies, QUEUE_SLACK, expected_fault_changes};
 use crate::detectors::SilenceStart;
-use crate::engine::monitoring::{BYTES_PER_DECLARATION_QUEUE, BYTES_PER_QUEUED_DECLARATION, CheckSchedule};
+use crate::engine::monitoring::{BYTES_PER_QUEUED_VERDICT, BYTES_PER_VERDICT_QUEUE, CheckSchedule};
 use crate::engine::outcome::Scorer;
 use crate::runner::ScenarioRunner;
 use crate::scenario::Scenario;
@@ -109,13 +109,11 @@ fn optional_state_bytes(scenario: &Scenario, pair_slots: f64, nodes: f64) -> f64
     recoveries + phases + missing_messages
 }
 
-/// Memory for the queue of declarations, where an observer may declare only a limited number of nodes dead at a time.
+/// Memory for the queue of verdicts, where an observer may declare only a limited number of nodes dead at a time.
 /// All opinions may be queued at once.
 fn rate_limit_bytes(scenario: &Scenario, nodes: f64, opinions: f64) -> f64 {
     match scenario.verdict.policy.and_then(|policy| policy.limit) {
-        Some(_) => {
-            nodes * BYTES_PER_DECLARATION_QUEUE as f64 + opinions * BYTES_PER_QUEUED_DECLARATION as f64
-        }
+        Some(_) => nodes * BYTES_PER_VERDICT_QUEUE as f64 + opinions * BYTES_PER_QUEUED_VERDICT as f64,
         None => 0.0,
     }
 }

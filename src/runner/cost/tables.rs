@@ -33,7 +33,7 @@ impl TableCost {
         let detector = scenario.detector.kind.implementation();
         // For the detector, an interval without a new heartbeat counter is like a lost heartbeat.
         let loss = libm::exp(-0.8 * tables);
-        let heartbeats = SteadyHeartbeats { interval, mean_delay: 0.0, delay_deviation: 0.0, loss };
+        let heartbeats = SteadyHeartbeats { interval, mean_latency: 0.0, latency_deviation: 0.0, loss };
         let silence = detector.time_to_suspicion(&heartbeats).map(|silence| silence.min);
         let wrong_opinions =
             pair_intervals * silence.map_or(0.0, |min| wrong_opinions(tables, min, interval));

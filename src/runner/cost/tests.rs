@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::config::{Document, FileLoader};
-use crate::engine::simulation::{RunControl, RunResult};
+use crate::engine::simulation::{EngineOutput, RunControl};
 use crate::runner::Plan;
 use crate::scenario::built_in;
 
@@ -16,7 +16,7 @@ fn scenario_with(loader: impl Into<FileLoader>, name: &str, text: &str, sets: &[
     Scenario::read(&document, loader).expect("it is valid")
 }
 
-fn simulate(scenario: &Scenario) -> RunResult {
+fn simulate(scenario: &Scenario) -> EngineOutput {
     let control = RunControl { no_fast_path: true, ..RunControl::default() };
     ScenarioRunner { scenario, by_second: false }.simulate(0, None, &control).expect("it is not stopped")
 }

@@ -36,7 +36,7 @@ fn runs() -> &'static [(RunId, RunRecord)] {
     RUNS.get_or_init(|| {
         let scenario = small().read_scenarios().expect("a scenario").remove(0);
         let ids = [(1, 0), (0, 0), (1, 1), (0, 1), (2, 0), (2, 1)];
-        let ids = ids.map(|(combination, replication)| RunId { combination, replication });
+        let ids = ids.map(|(combination, run)| RunId { combination, run });
         ids.into_iter().zip(simulate(&scenario, 6)).collect()
     })
 }
@@ -138,11 +138,11 @@ fn other_files_are_rejected_and_not_changed() {
     let other = Experiment { engine_revision: 1_000, ..small() };
     let header = |experiment: &Experiment, shard| encode_header(experiment, shard).expect("a header").0;
     for (bytes, reason) in [
-        (b"replication,node\n".to_vec(), "is not a part file of hbsim"),
+        (b"run,node\n".to_vec(), "is not a part file of hbsim"),
         (vec![0; 100], "is not a part file of hbsim"),
         (
             b"hbsim records, format 1\n".to_vec(),
-            "does not have format 3, so this version of hbsim cannot read it",
+            "does not have format 4, so this version of hbsim cannot read it",
         ),
         ([first_line().as_bytes(), &[0; 9]].concat(), "has a damaged header, so nothing in it can be used"),
         (header(&other, Shard::ALL), "belongs to another experiment: engine revision 1000 there"),
@@ -210,7 +210,7 @@ fn runs_with_many_kinds_of_events_are_read_back_unchanged() {
 fn assert_unchanged(name: &str, scenario: &Scenario) {
     let mut journal = Journal::in_memory();
     for record in simulate(scenario, 1) {
-        let run = RunId { combination: 5, replication: 0 };
+        let run = RunId { combination: 5, run: 0 };
         journal.add(run, &record).expect("it is added");
         let back = journal.record(run, record.traffic.kinds).expect("it is there");
         assert_eq!(format!("{back:?}"), format!("{record:?}"), "{name}");
@@ -221,5 +221,5 @@ fn assert_unchanged(name: &str, scenario: &Scenario) {
 #[test]
 fn the_format_is_pinned() {
     let content = postcard::to_stdvec(&runs()[0]).expect("the content of a block");
-    assert_eq!((FORMAT, checksum_of(&content, 0)), (3, 453_650_480));
+    assert_eq!((FORMAT, checksum_of(&content, 0)), (4, 134_449_233));
 }

@@ -39,7 +39,7 @@ fn everything() -> EventFilter {
     EventFilter { from, until, max_events: usize::MAX, selects: Arc::new(|_| true) }
 }
 
-fn outcome(scenario: &Scenario, event_filter: Option<EventFilter>) -> RunResult {
+fn outcome(scenario: &Scenario, event_filter: Option<EventFilter>) -> EngineOutput {
     let simulation = ScenarioRunner { scenario, by_second: false };
     simulation.simulate(0, event_filter, &RunControl::default()).expect("an outcome")
 }
@@ -59,7 +59,7 @@ fn logging_does_not_change_the_outcome() {
 fn the_log_contains_every_message_crash_and_wrong_opinion() {
     let (mut lost, mut blocked, mut dropped, mut crashes, mut wrong_opinions) = (0, 0, 0, 0, 0);
     each_scenario(|name, scenario| {
-        let RunResult { outcome, traffic, event_log, .. } = outcome(scenario, Some(everything()));
+        let EngineOutput { outcome, traffic, event_log, .. } = outcome(scenario, Some(everything()));
         assert_eq!(event_log.omitted, 0, "{name}");
         let from = Time::ZERO + scenario.warmup;
         let messages = |steps: &[MessageStep]| {

@@ -99,16 +99,16 @@ fn missing_data_gives_no_interval() {
     assert_eq!(compare_paired(&[], &[]), None);
     assert_eq!(compare_paired(&two, &[(0.0, 0.0), (0.0, 0.0)]), None, "no units");
     let alone = compare_paired(&one, &values([4.0])).expect("values");
-    assert_eq!((alone.difference.estimate.value, interval(Some(alone))), (3.0, None), "one replication");
-    assert_eq!(interval(compare_unpaired(&one, &two)), None, "one replication has no variance of its own");
+    assert_eq!((alone.difference.estimate.value, interval(Some(alone))), (3.0, None), "one run");
+    assert_eq!(interval(compare_unpaired(&one, &two)), None, "one run has no variance of its own");
     let single = [(5.0, 2.0), (0.0, 0.0)];
-    assert_eq!(interval(compare_paired(&single, &two)), None, "only one replication has values");
+    assert_eq!(interval(compare_paired(&single, &two)), None, "only one run has values");
     let none = compare_paired(&values([0.0, 0.0]), &two).expect("values");
     assert!(none.ratio.is_none() && interval(Some(none)).is_some(), "there is no ratio to zero");
     let rare = compare_paired(&values([0.0, 3.0]), &two)
         .and_then(|comparison| comparison.ratio)
         .expect("both are positive");
-    assert_eq!(rare.estimate.interval, None, "only one replication is not zero");
+    assert_eq!(rare.estimate.interval, None, "only one run is not zero");
 }
 
 #[test]
@@ -129,7 +129,7 @@ fn few_events_are_compared_by_their_totals() {
         compare_rates(first, second, true).map(|comparison| comparison.1)
     };
     assert_eq!(source(&few, &many), Some(IntervalSource::Totals));
-    assert_eq!(source(&many, &many), Some(IntervalSource::Replications));
+    assert_eq!(source(&many, &many), Some(IntervalSource::Runs));
     assert_eq!(source(&many[..1], &many[..1]), Some(IntervalSource::Totals), "one run has no spread");
     assert_eq!(
         source(&[(20, 1.0), (0, 1.0)], &many[..2]),
@@ -188,7 +188,7 @@ const EXPECTED_COVERAGE: std::ops::RangeInclusive<u32> = 922..=978;
 
 #[test]
 fn intervals_of_differences_cover_95_percent() {
-    // Means that differ by 2, over 12 replications. Nine tenths of the variance is common to both.
+    // Means that differ by 2, over 12 runs. Nine tenths of the variance is common to both.
     let mut study = |random: &mut Random| {
         let pairs = (0..12).map(|_| {
             let (common, units) = (random.normal(), 1.0 + (5.0 * random.uniform()).floor());
@@ -209,11 +209,9 @@ fn intervals_of_differences_cover_95_percent() {
 
 #[test]
 fn intervals_of_rate_ratios_cover_95_percent() {
-    for (mean, replications, source) in [
-        (4.0, 20, IntervalSource::Replications),
-        (1.5, 20, IntervalSource::Replications),
-        (100.0, 5, IntervalSource::Replications),
-    ] {
+    for (mean, replications, source) in
+        [(4.0, 20, IntervalSource::Runs), (1.5, 20, IntervalSource::Runs), (100.0, 5, IntervalSource::Runs)]
+    {
         let mut study = |random: &mut Random| {
             let pairs = (0..replications).map(|_| {
                 let common = random.poisson(mean / 2.0);

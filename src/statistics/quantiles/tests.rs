@@ -97,7 +97,7 @@ fn coverage(level: f64, replications: usize, distinct: usize, copies: usize) -> 
 #[test]
 fn ninety_five_percent_intervals_cover_about_ninety_five_percent() {
     let table = [
-        // level, replications, distinct, copies, at least, at most
+        // level, runs, distinct, copies, at least, at most
         (0.5, 5, 40, 1, 0.93, 0.98),
         (0.9, 5, 40, 1, 0.93, 0.98),
         (0.5, 20, 20, 1, 0.93, 0.98),

@@ -27,7 +27,7 @@ impl Leader {
                 && (follower.term, follower.leader) == (leader.term, Some(view.me))
                 && follower.has_voted
                 && !follower.in_pre_vote
-                && !follower.declarations_stand;
+                && !follower.verdicts_stand;
             if !follows
                 || follower.dead != leader.dead
                 || leader.dead.contains(node)

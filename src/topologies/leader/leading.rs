@@ -33,7 +33,7 @@ impl Leader {
     /// As follower: trusts a node that it considered dead.
     fn trust_again(&self, state: &mut MemberState, context: &mut impl Context<Self>, node: NodeId) {
         context.trust(node);
-        if state.declarations_stand {
+        if state.verdicts_stand {
             context.declare_alive(node);
         }
         if state.detected_dead.remove(node) {
@@ -47,7 +47,7 @@ impl Leader {
     pub(super) fn become_leader(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
         state.role = ElectionRole::Leader;
         state.leader = None;
-        state.declarations_stand = true;
+        state.verdicts_stand = true;
         for other in others(context.cluster(), context.me()) {
             if state.dead.contains(other) {
                 context.declare_dead(other);
@@ -191,7 +191,7 @@ impl Leader {
                 state.leader_sent_at = if is_new_leader { sent } else { state.leader_sent_at.max(sent) };
                 self.reset_election_timer(state, context);
             }
-            if std::mem::take(&mut state.declarations_stand) {
+            if std::mem::take(&mut state.verdicts_stand) {
                 state.dead.as_slice().iter().for_each(|node| context.declare_alive(*node));
             }
             if is_newest {

@@ -36,7 +36,7 @@ pub struct MemberState {
     /// its leader.
     pub(super) detected_dead: SortedNodes,
     /// Whether the deaths that it declared as leader are still in force. They are until it follows another leader.
-    pub(super) declarations_stand: bool,
+    pub(super) verdicts_stand: bool,
     /// A buffer for the list of dead nodes from the leader.
     pub(super) received_dead: SortedNodes,
     /// As leader: the next heartbeat. Other heartbeat timers are outdated.
@@ -66,7 +66,7 @@ impl MemberState {
             abstains_until,
             dead: SortedNodes::default(),
             detected_dead: SortedNodes::default(),
-            declarations_stand: false,
+            verdicts_stand: false,
             received_dead: SortedNodes::default(),
             next_heartbeat: None,
             last_replies: Vec::new(),

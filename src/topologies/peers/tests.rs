@@ -51,19 +51,19 @@ fn with_direction_pull_members_probe_each_other() {
     assert_eq!(member.take_output(), expected);
     let reply = Message::Reply(time(1_000));
     config.on_message(&mut state, member.at(1_200), N[0], time(1_100), reply);
-    assert_eq!(member.take_output(), "response from n0, requested 1s, sent 1.1s");
+    assert_eq!(member.take_output(), "reply from n0, requested 1s, sent 1.1s");
     config.on_timer(&mut state, member.at(1_300), Timer::ProbeTimeout(time(1_000)));
-    assert_eq!(member.take_output(), "no response from n1 since 1.3s");
+    assert_eq!(member.take_output(), "no reply from n1 since 1.3s");
     config.on_message(&mut state, member.at(1_400), N[1], time(1_350), reply);
     assert_eq!(member.take_output(), "", "too late");
 }
 
 #[test]
-fn a_refused_connection_is_a_missed_response_at_once_and_only_once() {
+fn a_refused_connection_is_a_missed_reply_at_once_and_only_once() {
     let config = config(HeartbeatDirection::Pull, 1);
     let (mut member, mut state) = started(&config, N[2]);
     member.take_output();
-    for expected in ["no response from n1 since 1.05s", ""] {
+    for expected in ["no reply from n1 since 1.05s", ""] {
         config.on_connection_refused(&mut state, member.at(1_050), N[1], time(1_000), Message::Request);
         assert_eq!(member.take_output(), expected);
     }

@@ -37,7 +37,7 @@ fn the_monitor_watches_and_probes_each_member() {
 }
 
 #[test]
-fn a_member_responds_to_a_probe() {
+fn a_member_replies_to_a_probe() {
     let mut member: Recorder = Recorder::new(CLUSTER, N1);
     let mut state = config().start(&mut member);
     let monitor = CLUSTER.monitor(0);
@@ -52,9 +52,9 @@ fn a_member_responds_to_a_probe() {
 }
 
 #[test]
-fn a_response_counts_until_the_probe_times_out() {
+fn a_reply_counts_until_the_probe_times_out() {
     for (times_out, arrives, expected) in
-        [(false, 5_300, "response from n1, requested 5s, sent 5.1s"), (true, 6_001, "")]
+        [(false, 5_300, "reply from n1, requested 5s, sent 5.1s"), (true, 6_001, "")]
     {
         let (mut monitor, mut state) = probing();
         if times_out {
@@ -68,10 +68,10 @@ fn a_response_counts_until_the_probe_times_out() {
 }
 
 #[test]
-fn a_probe_without_a_response_is_missed_after_its_timeout() {
-    for (responds, expected) in [(true, ""), (false, "no response from n1 since 6s")] {
+fn a_probe_without_a_reply_is_missed_after_its_timeout() {
+    for (replies, expected) in [(true, ""), (false, "no reply from n1 since 6s")] {
         let (mut monitor, mut state) = probing();
-        if responds {
+        if replies {
             let reply = Message::ProbeReply(time(5_000));
             config().on_message(&mut state, monitor.at(5_200), N1, time(5_100), reply);
         }
@@ -82,7 +82,7 @@ fn a_probe_without_a_response_is_missed_after_its_timeout() {
 }
 
 #[test]
-fn a_refused_connection_is_a_missed_response_at_once_and_only_once() {
+fn a_refused_connection_is_a_missed_reply_at_once_and_only_once() {
     let (mut monitor, mut state) = probing();
     monitor.take_output();
     config().on_connection_refused(
@@ -92,7 +92,7 @@ fn a_refused_connection_is_a_missed_response_at_once_and_only_once() {
         time(5_000),
         Message::ProbeRequest(ProbeDepth::Process),
     );
-    assert_eq!(monitor.take_output(), "no response from n1 since 5.02s");
+    assert_eq!(monitor.take_output(), "no reply from n1 since 5.02s");
     config().on_timer(&mut state, monitor.at(6_000), Timer::ProbeTimeout(N1, time(5_000)));
     assert_eq!(monitor.take_output(), "");
 }
@@ -112,7 +112,7 @@ fn a_late_refusal_does_not_end_a_later_probe() {
     );
     assert_eq!(monitor.take_output(), "", "that probe has timed out already");
     config().on_timer(&mut state, monitor.at(11_000), Timer::ProbeTimeout(N1, time(10_000)));
-    assert_eq!(monitor.take_output(), "no response from n1 since 11s", "the newer probe is still open");
+    assert_eq!(monitor.take_output(), "no reply from n1 since 11s", "the newer probe is still open");
     let mut restarted = config().start(monitor.at(20_000));
     monitor.take_output();
     config().on_connection_refused(
@@ -130,18 +130,18 @@ fn a_late_refusal_does_not_end_a_later_probe() {
 #[test]
 fn with_a_fixed_delay_the_next_probe_waits_for_the_end_of_the_previous_one() {
     let config = Pull { heartbeat_schedule: config().heartbeat_schedule.with_fixed_delay(), ..config() };
-    for (responds, expected) in [
+    for (replies, expected) in [
         (
             true,
-            "wake at 10.2s for Probe(NodeId(1), DueTime(Time(10200000000)))\nresponse from n1, requested 5s, sent 5.1s",
+            "wake at 10.2s for Probe(NodeId(1), DueTime(Time(10200000000)))\nreply from n1, requested 5s, sent 5.1s",
         ),
-        (false, "wake at 11s for Probe(NodeId(1), DueTime(Time(11000000000)))\nno response from n1 since 6s"),
+        (false, "wake at 11s for Probe(NodeId(1), DueTime(Time(11000000000)))\nno reply from n1 since 6s"),
     ] {
         let mut monitor: Recorder = Recorder::new(CLUSTER, CLUSTER.monitor(0));
         let mut state = config.start(&mut monitor);
         config.on_timer(&mut state, monitor.at(5_000), Timer::Probe(N1, DueTime(time(5_000))));
         monitor.take_output();
-        if responds {
+        if replies {
             let reply = Message::ProbeReply(time(5_000));
             config.on_message(&mut state, monitor.at(5_200), N1, time(5_100), reply);
         } else {
@@ -196,7 +196,7 @@ fn a_member_that_watches_the_monitors_probes_them() {
     let expected =
         "to m0: ProbeRequest(Process)\nwake at 6.000000001s for ProbeTimeout(NodeId(2), Time(5000000000))";
     assert_eq!(member.take_output(), expected);
-    // It responds to the monitor while its own probe is open.
+    // It replies to the monitor while its own probe is open.
     with_watched_monitors().on_message(
         &mut state,
         member.at(5_100),
@@ -206,7 +206,7 @@ fn a_member_that_watches_the_monitors_probes_them() {
     );
     assert_eq!(member.take_output(), "to m0: ProbeReply(Time(5000000000))");
     with_watched_monitors().on_timer(&mut state, member.at(6_000), Timer::ProbeTimeout(m0, time(5_000)));
-    assert_eq!(member.take_output(), "no response from m0 since 6s");
+    assert_eq!(member.take_output(), "no reply from m0 since 6s");
     with_watched_monitors().on_message(
         &mut state,
         member.at(6_001),
@@ -218,7 +218,7 @@ fn a_member_that_watches_the_monitors_probes_them() {
 }
 
 #[test]
-fn a_monitor_responds_to_members_that_watch_it() {
+fn a_monitor_replies_to_members_that_watch_it() {
     let mut monitor: Recorder = Recorder::new(CLUSTER, CLUSTER.monitor(0));
     let mut state = with_watched_monitors().start(&mut monitor);
     monitor.take_output();

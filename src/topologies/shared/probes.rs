@@ -1,8 +1,8 @@
-//! Which probes of a subject still wait for a response.
+//! Which probes of a subject still wait for a reply.
 
 use crate::units::time::Time;
 
-/// The probes that an observer has sent to one subject. A response, a refused connection or a timeout closes a probe
+/// The probes that an observer has sent to one subject. A reply, a refused connection or a timeout closes a probe
 /// and all earlier ones.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::topologies) struct Probes {
@@ -13,7 +13,7 @@ pub(in crate::topologies) struct Probes {
 }
 
 impl Probes {
-    /// The observer starts. Responses to its earlier process do not count.
+    /// The observer starts. Replies to its earlier process do not count.
     pub(in crate::topologies) fn new(now: Time) -> Probes {
         Probes { open_from: now, sent_before: now }
     }

@@ -106,16 +106,16 @@ fn comparisons_are_as_stored_in_tests_compare() {
 }
 
 #[test]
-fn the_output_folder_contains_all_measures_and_their_differences() {
+fn the_output_folder_contains_all_metrics_and_their_differences() {
     let out = scratch("compare-out").join("deep/out");
     let compare = ["compare", "tests/data/compare/timeouts", "--quiet", "--format"];
     let summary = hbsim_ok(&[&compare[..], &["csv", "--out", utf8(&out)]].concat()).stdout;
     let read = |file: &str| fs::read_to_string(out.join(file)).expect("the file was written");
     assert_eq!(read("summary.csv"), summary);
     let differences = CsvTable::read(&out, "differences.csv");
-    let row = |scenario: &str, measure: &str| {
+    let row = |scenario: &str, metric: &str| {
         let mut rows = differences.rows();
-        rows.find(|row| row.text("scenario") == scenario && row.text("measure") == measure).expect("the row")
+        rows.find(|row| row.text("scenario") == scenario && row.text("metric") == metric).expect("the row")
     };
     for scenario in ["patient", "stoic"] {
         let mean = row(scenario, "detection_s_mean");

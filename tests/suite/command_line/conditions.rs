@@ -60,8 +60,8 @@ fn each_node_meets_each_event_of_a_log_once_in_a_period() {
         ("kind = 'outage', for = '2.5s'", 0.5),
         ("kind = 'loss', for = '3s', loss = 0.5", 0.125),
         ("kind = 'pause', for = '2.75s'", 0.25),
-        ("kind = 'delay', for = '5s', delay = '2.6s'", 1.0),
-        ("kind = 'delay', for = '5s', delay = '2.4s'", 0.0),
+        ("kind = 'latency', for = '5s', latency = '2.6s'", 1.0),
+        ("kind = 'latency', for = '5s', latency = '2.4s'", 0.0),
     ] {
         let scenario = format!(
             "duration = '311s'\nwarmup = '10s'\ncluster.nodes = 200\n\

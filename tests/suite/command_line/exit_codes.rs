@@ -9,7 +9,7 @@ use crate::program::{command, hbsim, run, wait};
 fn an_expectation_is_met_only_if_the_whole_95_percent_interval_meets_it() {
     // Each run has five crashes. Detecting one takes 10.1 s to 15.1 s, 12.6 s on average.
     let faults = "faults=[{ kind = \"crash\", nodes = \"random:5\", at = { between = [\"2m\", \"25m\"] } }]";
-    for (measure, limit, replications, code, words) in [
+    for (metric, limit, replications, code, words) in [
         (
             "detection_s_p99",
             "below = \"20s\"",
@@ -37,24 +37,24 @@ fn an_expectation_is_met_only_if_the_whole_95_percent_interval_meets_it() {
         ("wrong_opinions", "below = 2", "2", 1, "none was seen, judged by 2.996, the upper end"),
         ("wrong_opinion_recurrence_s_mean", "above = \"1h\"", "2", 0, "the lower end of its 95 % interval"),
         ("good_period_s_mean", "below = \"10000h\"", "2", 1, "there is no upper limit: simulate longer"),
-        // Some measures have no limit. The message names one that has.
+        // Some metrics have no limit. The message names one that has.
         ("query_accuracy", "above = 0.5", "2", 1, "set an expectation for wrong_opinions_per_pair_day"),
         ("detection_s_p99", "below = \"1h\"", "2", 1, "needs at least 368 detected crashes"),
         ("detection_s_max", "below = \"1h\"", "100", 1, "the longest observed time is no upper limit"),
         ("wrong_opinion_s_mean", "below = \"1h\"", "2", 1, "there is nothing to measure"),
     ] {
-        let expect = format!("expect=[{{ measure = \"{measure}\", {limit} }}]");
+        let expect = format!("expect=[{{ metric = \"{metric}\", {limit} }}]");
         let sets = ["--set", "cluster.nodes=50", "--set", faults, "--set", &expect];
         let output = hbsim(&[&["run", "first", "--replications", replications], &sets[..]].concat());
-        assert_eq!(output.code, Some(code), "{measure} {limit}: {}", output.stderr);
-        assert!(output.stderr.contains(words), "{measure} {limit}: {}", output.stderr);
+        assert_eq!(output.code, Some(code), "{metric} {limit}: {}", output.stderr);
+        assert!(output.stderr.contains(words), "{metric} {limit}: {}", output.stderr);
         assert!(output.stdout.contains("\ndigest "), "the report is always printed");
     }
 }
 
 #[test]
 fn one_unmet_expectation_is_enough_for_code_1_and_quiet_prints_only_that() {
-    let both = "expect=[{ measure = \"crashes\", above = 0 }, { measure = \"crashes\", above = 1000 }]";
+    let both = "expect=[{ metric = \"crashes\", above = 0 }, { metric = \"crashes\", above = 1000 }]";
     let run = ["run", "first", "--replications", "2", "--set", both];
     let output = hbsim(&run);
     assert_eq!((output.code, output.stderr.lines().count()), (Some(1), 2), "{}", output.stderr);

@@ -54,7 +54,7 @@ impl Claims {
     /// The number of claims about a topic that agree with the simulation. `None` means all topics.
     fn agreeing(&self, topic: Option<&str>) -> usize {
         let is_counted = |claim: &&Value| {
-            claim["verdict"] == "agrees" && topic.is_none_or(|topic| claim["topic"] == topic)
+            claim["agreement"] == "agrees" && topic.is_none_or(|topic| claim["topic"] == topic)
         };
         self.0.iter().filter(is_counted).count()
     }
@@ -62,7 +62,7 @@ impl Claims {
     #[track_caller]
     fn assert_none_disagrees(&self, scenario: &str) {
         let disagreeing: Vec<&Value> =
-            self.0.iter().filter(|claim| claim["verdict"] == "disagrees").collect();
+            self.0.iter().filter(|claim| claim["agreement"] == "disagrees").collect();
         assert!(disagreeing.is_empty(), "{scenario}\n{disagreeing:#?}");
     }
 }
@@ -128,7 +128,7 @@ fn theory_gives_the_number_of_messages_per_second_for_every_topology() {
              network.latency = {{ kind = 'constant', value = '1ms' }}"
         );
         let claim = &Claims::of_text(&scenario).0[0];
-        assert_eq!((&claim["measure"], &claim["verdict"]), (&"messages_per_s".into(), &"agrees".into()));
+        assert_eq!((&claim["metric"], &claim["agreement"]), (&"messages_per_s".into(), &"agrees".into()));
         assert_eq!(claim["value"].as_f64(), Some(messages), "{topology}");
     }
 }

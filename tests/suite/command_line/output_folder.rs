@@ -25,7 +25,7 @@ fn read(path: &Path) -> String {
     String::from_utf8_lossy(&fs::read(path).expect("the file can be read")).into_owned()
 }
 
-const FILES: [&str; 9] = [
+const FILES: [&str; 8] = [
     "detections.csv",
     "manifest.toml",
     "messages.csv",

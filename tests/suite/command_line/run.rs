@@ -5,7 +5,7 @@ use std::fs;
 use crate::csv_table::CsvTable;
 use crate::program::{command, hbsim, hbsim_ok, hbsim_with_input, project, run, scratch, utf8};
 
-/// Runs `first` with two replications, which must succeed.
+/// Runs `first` with two runs, which must succeed.
 fn run_first(options: &[&str]) -> crate::program::ProgramOutput {
     hbsim_ok(&[&["run", "first", "--replications", "2"], options].concat())
 }
@@ -28,7 +28,7 @@ fn all_formats_contain_the_same_result() {
     // The table has this note in its last sentence.
     assert_eq!(table.stderr, "");
     for output in [&csv, &json] {
-        assert!(output.stderr.contains("fewer than 10 replications"), "{}", output.stderr);
+        assert!(output.stderr.contains("fewer than 10 runs"), "{}", output.stderr);
     }
 }
 
@@ -110,7 +110,7 @@ fn too_little_memory_is_an_error_that_names_the_sizes() {
 }
 
 #[test]
-fn a_budget_ends_a_run_with_the_finished_replications() {
+fn a_budget_ends_a_run_with_the_finished_runs() {
     let many = ["run", "first", "--replications", "1000000", "--memory", "1TB", "--quiet", "--format", "csv"];
     let output = hbsim_ok(&[&many[..], &["--budget", "1s"]].concat());
     let finished = CsvTable::parse(&output.stdout).first().text("replications").to_owned();
@@ -141,9 +141,9 @@ fn traffic_adds_a_table_to_the_output_folder() {
     assert_eq!(report, run_first(&[]).stdout, "the report does not change");
     let traffic = CsvTable::read(&out, "traffic.csv");
     let columns = ["heartbeat", "reply", "vote", "role", "role_request"].map(|kind| format!("{kind}_sent"));
-    assert_eq!(traffic.columns, [&["replication".to_owned(), "second".to_owned()], &columns[..]].concat());
+    assert_eq!(traffic.columns, [&["run".to_owned(), "second".to_owned()], &columns[..]].concat());
     // The run lasts 1800 s. The last moment is in a row of its own.
-    assert_eq!(traffic.rows().filter(|row| row.text("replication") == "0").count(), 1801);
+    assert_eq!(traffic.rows().filter(|row| row.text("run") == "0").count(), 1801);
 }
 
 #[test]

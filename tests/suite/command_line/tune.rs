@@ -103,7 +103,7 @@ fn the_recommended_scenario_can_be_run() {
     let output =
         hbsim_ok(&["tune", "kafka-consumer", "--detect", "45s", "--format", "json", "--out", utf8(&out)]);
     assert_eq!(fs::read_to_string(out.join("result.json")).expect("the result"), output.stdout);
-    let goal = "expect=[{measure='detection_s_p50',above='30s',below='38s'}]";
+    let goal = "expect=[{metric='detection_s_p50',above='30s',below='38s'}]";
     hbsim_ok(&["run", utf8(&out.join("recommended.toml")), "--set", goal]);
 }
 

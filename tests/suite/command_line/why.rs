@@ -31,17 +31,14 @@ fn explanations_are_as_stored_in_tests_why() {
         ("phi", &["tests/data/why/phi.toml", "--wrong-opinion", "20"]),
         ("crash-phi", &["tests/data/why/phi.toml", "--crash", "1"]),
         ("no-suggestions", &["tests/data/why/no-suggestions.toml"]),
-        ("crash", &["first", "--replication", "3", "--crash", "2"]),
+        ("crash", &["first", "--run", "3", "--crash", "2"]),
         ("crash-pull", &["pull"]),
         ("crash-periodic-check", &["scan"]),
         ("crash-gossip", &["gossip"]),
         ("crash-leader", &["leader"]),
         ("crash-receive-queue", &["tests/data/why/crash-receive-queue.toml", "--crash", "5"]),
         ("crash-during-pause", &["tests/data/why/crash-during-pause.toml", "--crash", "1"]),
-        (
-            "crash-reported-twice",
-            &["tests/data/why/crash-reported-twice.toml", "--crash", "1", "--replication", "1"],
-        ),
+        ("crash-reported-twice", &["tests/data/why/crash-reported-twice.toml", "--crash", "1", "--run", "1"]),
         ("crash-after-wrong-opinion", &["tests/data/why/crash-reported-twice.toml", "--crash", "1"]),
     ] {
         let output = hbsim_ok(&[&["why"], arguments].concat());
@@ -133,7 +130,7 @@ fn an_explanation_can_be_printed_as_json() {
     let json = hbsim_ok(&["why", "lossy-network", "--format", "json"]).stdout;
     let explanation: serde_json::Value = serde_json::from_str(&json).expect("the output is JSON");
     let text = |value: &serde_json::Value| value.as_str().unwrap_or_default().to_owned();
-    assert!(text(&explanation["title"]).starts_with("lossy-network, replication 0: "), "{json}");
+    assert!(text(&explanation["title"]).starts_with("lossy-network, run 0: "), "{json}");
     assert!(explanation["events"][0]["time_s"].is_number(), "{json}");
     assert!(text(&explanation["settings"][0]).starts_with("detector.timeout="), "{json}");
 }
@@ -143,14 +140,14 @@ fn what_does_not_exist_is_rejected_with_the_valid_numbers() {
     for (arguments, reason, help) in [
         (
             &["lossy-network", "--wrong-opinion", "5000"][..],
-            "error: there is no wrong opinion 5000: replication 0 has ",
+            "error: there is no wrong opinion 5000: run 0 has ",
             "they are numbered from 1",
         ),
-        (&["first", "--wrong-opinion", "1"], "error: replication 0 has no wrong opinions", "runs.csv"),
+        (&["first", "--wrong-opinion", "1"], "error: run 0 has no wrong opinions", "runs.csv"),
         (&["lossy-network", "--set", "faults=[]", "--crash", "1"], "has no crashes", "runs.csv"),
         (&["first", "--set", "faults=[]"], "has no wrong opinions and no crashes", "runs.csv"),
-        (&["first", "--replication", "40"], "they are numbered from 0 to 39", "--replications"),
-        (&["first", "--replications", "1", "--replication", "1"], "the only one is 0", "--replications"),
+        (&["first", "--run", "40"], "they are numbered from 0 to 39", "--replications"),
+        (&["first", "--replications", "1", "--run", "1"], "the only one is 0", "--replications"),
         (&["first", "--wrong-opinion", "1", "--crash", "1"], "cannot be used with", "--crash"),
         (&["first", "--wrong-opinion", "0"], "0 is not in 1..", "--help"),
         (&["firts"], "there is no scenario firts", "first"),

@@ -51,7 +51,7 @@ fn signed_times(run: &RunRecord) -> Vec<f64> {
     let signed = |crash: &hbsim::engine::outcome::run_outcome::CrashRecord| {
         let time = crash.detection(crash.declared).expect("every crash is detected");
         match declared.get(&crash.node) {
-            // Otherwise a heartbeat that was still on its way corrected the declaration for a while.
+            // Otherwise a heartbeat that was still on its way corrected the verdict for a while.
             Some(since) if time == Span::ZERO => -(crash.at - *since).seconds(),
             _ => time.seconds(),
         }

@@ -85,7 +85,7 @@ pub(super) fn read(text: &str) -> Scenario {
         .unwrap_or_else(|diagnostic| panic!("{text}\n{diagnostic}"))
 }
 
-/// Runs all replications on one thread, because tests run in parallel.
+/// Runs all runs on one thread, because tests run in parallel.
 pub(super) fn simulate(scenario: &Scenario) -> Vec<RunRecord> {
     let (runner, control) = (ScenarioRunner { scenario, by_second: false }, RunControl::default());
     (0..scenario.replications).map(|number| runner.run(number, &control).expect("nothing stops it")).collect()

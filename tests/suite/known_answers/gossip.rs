@@ -1,7 +1,7 @@
 //! How the last heartbeat of a crashed member spreads by gossip.
 //!
 //! An observer declares a member dead one timeout after it received its last heartbeat. So the time of the
-//! declaration less the timeout shows when that heartbeat arrived: at half of the observers and at all.
+//! verdict less the timeout shows when that heartbeat arrived: at half of the observers and at all.
 
 use hbsim::config::{Document, FileLoader};
 use hbsim::engine::simulation::RunControl;

@@ -95,7 +95,7 @@ const DETECTION: [((f64, f64), f64, f64, &str, f64, (f64, f64)); 4] = [
 /// (1 − p).
 ///
 /// Each region has one member, so no two crashes share a report. With loss, only the time from the
-/// coordinator's declaration to the global one is compared; the time before it is known from the rows without
+/// coordinator's verdict to the global one is compared; the time before it is known from the rows without
 /// loss.
 #[test]
 #[ignore = "long: run by .ci/nightly"]

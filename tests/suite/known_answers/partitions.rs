@@ -174,6 +174,6 @@ fn split_brain_lasts_while_both_sides_have_declared_a_node_of_the_other_dead() {
         }
         let [(since, until), (since_other, until_other)] = sides;
         let known = until.min(until_other) - since.max(since_other);
-        assert_eq!(run.outcome.split_brain_nanos, Some(u128::from(known.nanos())), "run {}", run.replication);
+        assert_eq!(run.outcome.split_brain_nanos, Some(u128::from(known.nanos())), "run {}", run.number);
     }
 }

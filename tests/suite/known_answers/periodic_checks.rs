@@ -36,7 +36,7 @@ fn checks_with_a_random_phase() {
 }
 
 /// interval, timeout, time between checks, latency, phase of the checks; time from the last heartbeat to the
-/// declaration if a silence must be longer than the timeout, and if it must be at least as long
+/// verdict if a silence must be longer than the timeout, and if it must be at least as long
 const ALIGNED: [(f64, f64, f64, f64, f64, f64, f64); 7] = [
     (2.0, 6.0, 1.0, 0.0, 0.0, 7.0, 6.0),
     (2.0, 6.0, 1.0, 0.05, 0.0, 7.0, 7.0),
@@ -72,7 +72,7 @@ fn checks_aligned_with_heartbeats() {
             let declared: Vec<f64> = declared.map(|time| time.seconds() - last_heartbeat).collect();
             assert!(declared.iter().all(|time| *time == declared[0]), "one check declares all: {declared:?}");
             answers.case(parameters!(interval, timeout, every, latency, phase, silence));
-            answers.exact("from the last heartbeat to the declaration (s)", known, declared[0]);
+            answers.exact("from the last heartbeat to the verdict (s)", known, declared[0]);
             let mean = detection_times(&records).iter().sum::<f64>() / f64::from(NODES);
             answers.exact("mean detection time (s)", known - interval / 2.0, mean);
         }

@@ -69,9 +69,9 @@ impl Group {
         FirstProbe { members: self.members, probers: self.members - crashes, order: self.order }
     }
 
-    /// The times in seconds from the crash of `crashes` members `at` this time to the first declaration of
+    /// The times in seconds from the crash of `crashes` members `at` this time to the first verdict of
     /// each.
-    fn first_declarations(&self, replications: u32, crashes: usize, at: f64) -> Vec<f64> {
+    fn first_verdicts(&self, replications: u32, crashes: usize, at: f64) -> Vec<f64> {
         // A crashed member is probed within 14 intervals, except in one case of a million, if all others
         // probe. With fewer probers it takes longer in proportion.
         let wait = 15.0 * self.members as f64 / (self.members - crashes) as f64 + 1.0;
@@ -107,7 +107,7 @@ fn first_probe_with_aligned_phases() {
     for (seed, (members, order, replications)) in (3101..).zip(ALIGNED) {
         let group = Group { seed, members, order, aligned: true, ..Group::default() };
         // The crash is just before all others probe.
-        let times = group.first_declarations(replications, 1, 2.0 - 1e-9);
+        let times = group.first_verdicts(replications, 1, 2.0 - 1e-9);
         let rounds: Vec<f64> = times.iter().map(|time| (time - 1e-9).round()).collect();
         let (mean, sd, in_first) = group.first_probe(1).rounds();
         answers.case(parameters!(members, order));
@@ -143,18 +143,18 @@ const RANDOM_PHASES: [(usize, usize, f64, u32, Order, u32); 20] = [
     (500, 1, 1.0, 0, Random, 150),
 ];
 
-/// First declaration = first probe + one interval + suspicion. P(no member has probed the crashed one within
+/// First verdict = first probe + one interval + suspicion. P(no member has probed the crashed one within
 /// j + x intervals) = ((1 − q)ʲ (1 − qx))ᴹ, with q = 1/(N − 1), M live members and 0 ≤ x < 1. The mean is
 /// near 1 interval. For shuffled lists see [`FirstProbe`].
 #[test]
 #[ignore = "long: run by .ci/nightly"]
-fn first_declaration_with_random_phases() {
+fn first_verdict_with_random_phases() {
     let mut answers = AnswerTable::new("swim");
     for (seed, &(members, crashes, interval, suspicion_mult, order, replications)) in
         (3201..).zip(&RANDOM_PHASES)
     {
         let group = Group { seed, members, interval, order, suspicion_mult, ..Group::default() };
-        let mut times = group.first_declarations(replications, crashes, CRASH * interval);
+        let mut times = group.first_verdicts(replications, crashes, CRASH * interval);
         times.sort_unstable_by(f64::total_cmp);
         let first = group.first_probe(crashes);
         let declared = |probed: f64| (probed + 1.0) * interval + group.suspicion();

@@ -19,28 +19,28 @@ fn experiment(seed: u64, interval: f64, topology: &str, latency: Distribution) -
     Experiment { seed, interval, topology, detector, latency, loss: 0.0 }
 }
 
-/// For each run: the seconds from a crash to the first declaration, and from there until half and until all
+/// For each run: the seconds from a crash to the first verdict, and from there until half and until all
 /// of the others have declared the member dead.
-struct Declarations {
+struct Verdicts {
     first: Vec<f64>,
     half: Vec<f64>,
     all: Vec<f64>,
 }
 
-impl Declarations {
+impl Verdicts {
     /// Runs from the start until `end`, in which one member crashes `at` this time.
-    fn of(experiment: &Experiment, members: usize, replications: u32, at: f64, end: f64) -> Declarations {
+    fn of(experiment: &Experiment, members: usize, replications: u32, at: f64, end: f64) -> Verdicts {
         let lines = runs(replications, 0.0, end) + &crash("random:1", &s(at));
-        let mut declarations = Declarations { first: Vec::new(), half: Vec::new(), all: Vec::new() };
+        let mut verdicts = Verdicts { first: Vec::new(), half: Vec::new(), all: Vec::new() };
         for run in experiment.run(members as u32, &lines) {
             let crash = run.outcome.crashes[0];
             let [first, half, all] = [crash.first_detected, crash.majority_detected, crash.all_detected]
                 .map(|time| crash.detection(time).expect("the run is long enough").seconds());
-            declarations.first.push(first);
-            declarations.half.push(half - first);
-            declarations.all.push(all - first);
+            verdicts.first.push(first);
+            verdicts.half.push(half - first);
+            verdicts.all.push(all - first);
         }
-        declarations
+        verdicts
     }
 }
 
@@ -51,7 +51,7 @@ const GOSSIP: [(usize, usize, u32); 5] =
 /// The number of members that know an update is a Markov chain, see [`PushRounds`].
 ///
 /// A probe lasts a thousand gossip rounds, and the next one begins that long after its end. So members probe
-/// once more, shortly after the first declaration, and those that reach an informed member learn the update.
+/// once more, shortly after the first verdict, and those that reach an informed member learn the update.
 /// Then no probe follows until all know.
 #[test]
 #[ignore = "long: run by .ci/nightly"]
@@ -66,7 +66,7 @@ fn updates_in_gossip_messages() {
         );
         let experiment = experiment(seed, INTERVAL, &topology, Constant(0.001));
         let (crash, end) = (INTERVAL / 2.0, 16.0 * INTERVAL);
-        let found = Declarations::of(&experiment, members, replications, crash, end);
+        let found = Verdicts::of(&experiment, members, replications, crash, end);
         let others = members - 1;
         let share = |count: usize| count as f64 / others as f64;
         // How many members probe the crashed one in the first round in which any does.
@@ -97,7 +97,7 @@ fn updates_on_probes_and_replies() {
     for (seed, (members, replications)) in (3651..).zip([(8, 2_500), (32, 1_200), (100, 400)]) {
         let topology = format!(", gossip_interval = '0s', retransmit_mult = 250, {BARE}");
         let experiment = experiment(seed, 1.0, &topology, Uniform(0.1, 0.2));
-        let found = Declarations::of(&experiment, members, replications, 2.5, 28.5);
+        let found = Verdicts::of(&experiment, members, replications, 2.5, 28.5);
         let mut random = SplitMix(seed);
         let reference = Piggyback { members, latency: (0.1, 0.2) };
         let (half, all): (Vec<f64>, Vec<f64>) =
@@ -115,10 +115,10 @@ fn updates_on_probes_and_replies() {
     answers.close();
 }
 
-/// members; mean time to the first declaration in another simulation of memberlist; runs
+/// members; mean time to the first verdict in another simulation of memberlist; runs
 const MEMBERLIST: [(usize, f64, u32); 3] = [(10, 5.9, 2_000), (100, 10.1, 500), (1000, 14.0, 200)];
 
-/// The defaults of memberlist. The first declaration takes at least one interval and the minimum suspicion.
+/// The defaults of memberlist. The first verdict takes at least one interval and the minimum suspicion.
 /// The mean of the other simulation is known to one decimal and without its number of runs. So it may differ
 /// by half of the last digit and by four standard errors of two samples of the size used here. There, all
 /// members know the update after another 0.3 to 0.7 s. Ten members are faster, because their own suspicions
@@ -132,15 +132,15 @@ fn memberlist_with_10_to_1000_members() {
     let mut answers = AnswerTable::new("memberlist");
     for (seed, &(members, mean, replications)) in (3701..).zip(&MEMBERLIST) {
         let experiment = experiment(seed, 1.0, "", Constant(LATENCY));
-        let times = Declarations::of(&experiment, members, replications, CRASH, CRASH + 3.0 * mean);
+        let times = Verdicts::of(&experiment, members, replications, CRASH, CRASH + 3.0 * mean);
         answers.case(parameters!(members));
         // The ping that fails may have been on its way at the crash.
         let min = 1.0 - LATENCY + min_suspicion(members, 4, 1.0);
-        answers.bounds("time to the first declaration (s)", (min, f64::INFINITY), &times.first);
+        answers.bounds("time to the first verdict (s)", (min, f64::INFINITY), &times.first);
         let (found, error) = mean_and_error(&times.first);
         let allowed = ROUNDING + 4.0 * error * f64::sqrt(2.0);
         let limits = (found - allowed, found + allowed);
-        answers.within("mean time to the first declaration (s)", mean, found, limits, times.first.len());
+        answers.within("mean time to the first verdict (s)", mean, found, limits, times.first.len());
         let (until_all, _) = mean_and_error(&times.all);
         let min = if members < 100 { 0.0 } else { 0.3 - ROUNDING };
         assert!(

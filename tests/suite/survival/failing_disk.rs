@@ -11,7 +11,7 @@ use std::process::Command;
 use super::{Files, TestFolder, assert_same_files, results_in};
 use crate::program::{ProgramOutput, project, run, scratch};
 
-/// A sweep of four combinations with two replications.
+/// A sweep of four combinations with two runs.
 const TINY: &str = r#"
 name = "small"
 duration = "1m"

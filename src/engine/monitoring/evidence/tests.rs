@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::*;
 use crate::engine::cluster::{Cluster, NodeId};
 use crate::engine::monitoring::{
-    AtDeadline, CheckSchedule, DeclarationPolicy, HeartbeatTimestamp, MonitoringPolicy,
+    AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, VerdictPolicy,
 };
 use crate::engine::outcome::Scorer;
 use crate::engine::outcome::run_outcome::{Cause, MissingCounts, Outcome, WrongOpinion};
@@ -95,15 +95,15 @@ fn at(seconds: u64) -> Time {
 }
 
 /// The outcome of a run with these events, which ends at 100 s.
-fn run(protocol: ProtocolStyle, declaration: DeclarationPolicy, events: &[CauseTestEvent]) -> Outcome {
+fn run(protocol: ProtocolStyle, verdict: VerdictPolicy, events: &[CauseTestEvent]) -> Outcome {
     let policy = MonitoringPolicy {
         detector: TenSeconds,
         check: CheckSchedule::Timer,
         at_deadline: AtDeadline::InTime,
         timestamp: HeartbeatTimestamp::Arrival,
         counts_late_heartbeats: true,
-        max_delay: Span::LONGEST,
-        declaration,
+        max_latency: Span::LONGEST,
+        verdict,
     };
     let cluster = Cluster::of_peers(3);
     let node_order = NodeOrder::new(cluster, |_| 0);
@@ -151,7 +151,7 @@ fn run(protocol: ProtocolStyle, declaration: DeclarationPolicy, events: &[CauseT
 
 /// The only wrong opinion of a run. It must have the same cause as the suspicion before it.
 fn wrong_opinion(protocol: ProtocolStyle, events: &[CauseTestEvent]) -> WrongOpinion {
-    let outcome = run(protocol, DeclarationPolicy::IMMEDIATE, &[events, &[DeadlineChecked(50)]].concat());
+    let outcome = run(protocol, VerdictPolicy::IMMEDIATE, &[events, &[DeadlineChecked(50)]].concat());
     assert_eq!(outcome.wrong_opinions.len(), 1, "{events:?}");
     assert_eq!(outcome.false_suspicions_by_cause, outcome.wrong_opinions_by_cause, "{events:?}");
     outcome.wrong_opinions[0]
@@ -306,7 +306,7 @@ fn the_delay_of_a_late_heartbeat_is_recorded() {
     let declared = at(15).just_after();
     for (back, successes, late) in [
         (&[HeartbeatReceived(14, 18)][..], 1, Some(at(18) - declared)),
-        (&[HeartbeatReceived(16, 18)], 1, None), // Sent after the declaration.
+        (&[HeartbeatReceived(16, 18)], 1, None), // Sent after the verdict.
         (&[], 1, None),
         (
             &[HeartbeatReceived(14, 18), HeartbeatReceived(15, 19), HeartbeatReceived(20, 20)],
@@ -314,10 +314,10 @@ fn the_delay_of_a_late_heartbeat_is_recorded() {
             Some(at(18) - declared),
         ),
     ] {
-        let declaration = DeclarationPolicy { successes, ..DeclarationPolicy::IMMEDIATE };
+        let verdict = VerdictPolicy { successes, ..VerdictPolicy::IMMEDIATE };
         let events =
             [&[HeartbeatReceived(5, 5), DeadlineChecked(16)][..], back, &[DeadlineChecked(24)]].concat();
-        let outcome = run(Push, declaration, &events);
+        let outcome = run(Push, verdict, &events);
         assert_eq!(outcome.wrong_opinions[0].late, late, "{back:?}");
     }
 }
@@ -335,8 +335,8 @@ fn decisions_of_the_protocol_have_causes_too() {
             at_deadline: AtDeadline::InTime,
             timestamp: HeartbeatTimestamp::Arrival,
             counts_late_heartbeats: true,
-            max_delay: Span::LONGEST,
-            declaration: DeclarationPolicy::IMMEDIATE,
+            max_latency: Span::LONGEST,
+            verdict: VerdictPolicy::IMMEDIATE,
         };
         let cluster = Cluster::of_peers(3);
         let node_order = NodeOrder::new(cluster, |_| 0);
@@ -373,9 +373,8 @@ fn counts_by_cause_sum_to_the_total() {
             });
         }
         let protocol = [Push, Pull, Gossip, Probe][(seed % 4) as usize];
-        let declaration =
-            DeclarationPolicy { confirm_after: Span::from_secs(seed % 3), ..DeclarationPolicy::IMMEDIATE };
-        let outcome = run(protocol, declaration, &events);
+        let verdict = VerdictPolicy { confirm_after: Span::from_secs(seed % 3), ..VerdictPolicy::IMMEDIATE };
+        let outcome = run(protocol, verdict, &events);
         let mut by_cause = [0; Cause::ALL.len()];
         outcome.wrong_opinions.iter().for_each(|wrong_opinion| by_cause[wrong_opinion.cause as usize] += 1);
         assert_eq!(outcome.wrong_opinions_by_cause, by_cause);
@@ -398,8 +397,8 @@ fn messages_missing_on_a_silent_channel_are_a_cause() {
             at_deadline: AtDeadline::InTime,
             timestamp: HeartbeatTimestamp::Arrival,
             counts_late_heartbeats: true,
-            max_delay: Span::LONGEST,
-            declaration: DeclarationPolicy::IMMEDIATE,
+            max_latency: Span::LONGEST,
+            verdict: VerdictPolicy::IMMEDIATE,
         };
         let cluster = Cluster::of_peers(3);
         let node_order = NodeOrder::new(cluster, |_| 0);

@@ -4,8 +4,8 @@ use super::*;
 use crate::detectors::timeout::Timeout;
 use crate::engine::cluster::Cluster;
 use crate::engine::monitoring::{
-    AtDeadline, CheckSchedule, DeclarationPolicy, DeclarationRate, HeartbeatTimestamp, MassFailureAlarm,
-    MonitoringPolicy, PauseGuard,
+    AtDeadline, CheckSchedule, HeartbeatTimestamp, MassFailureAlarm, MonitoringPolicy, PauseGuard,
+    VerdictPolicy, VerdictRate,
 };
 use crate::engine::outcome::Scorer;
 use crate::engine::rng::RandomStreams;
@@ -39,15 +39,15 @@ fn index_pair(subject: u32) -> IndexPair {
 
 impl RateLimitTest {
     /// The observer starts to watch the first `watched` subjects.
-    fn new(declaration: DeclarationPolicy, watched: u32) -> RateLimitTest {
+    fn new(verdict: VerdictPolicy, watched: u32) -> RateLimitTest {
         let policy = MonitoringPolicy {
             detector: Timeout { timeout: Span::from_secs(10) },
             check: CheckSchedule::Timer,
             at_deadline: AtDeadline::Late,
             timestamp: HeartbeatTimestamp::Arrival,
             counts_late_heartbeats: false,
-            max_delay: Span::LONGEST,
-            declaration,
+            max_latency: Span::LONGEST,
+            verdict,
         };
         let watches = Watches::group(5..6, 0..5);
         let properties = Properties { watches, reacts_to_verdicts: true, ..Properties::default() };
@@ -108,16 +108,16 @@ impl RateLimitTest {
     }
 }
 
-fn steady(rate: &str, burst: u32) -> Option<DeclarationRate> {
-    Some(DeclarationRate { rate: rate.parse().expect("a rate"), burst })
+fn steady(rate: &str, burst: u32) -> Option<VerdictRate> {
+    Some(VerdictRate { rate: rate.parse().expect("a rate"), burst })
 }
 
 fn alarm(share: f64, min_count: u32, rate: &str) -> Option<MassFailureAlarm> {
     Some(MassFailureAlarm { share, min_count, rate: rate.parse().expect("a rate") })
 }
 
-fn limited(steady_rate: Option<DeclarationRate>, alarm: Option<MassFailureAlarm>) -> DeclarationPolicy {
-    DeclarationPolicy { limit: Some(DeclarationLimit { steady_rate, alarm }), ..DeclarationPolicy::IMMEDIATE }
+fn limited(steady_rate: Option<VerdictRate>, alarm: Option<MassFailureAlarm>) -> VerdictPolicy {
+    VerdictPolicy { limit: Some(VerdictLimit { steady_rate, alarm }), ..VerdictPolicy::IMMEDIATE }
 }
 
 /// Pairs of a subject and the second at which it sends a heartbeat or is declared dead.
@@ -126,8 +126,8 @@ type Seconds = &'static [(u32, u64)];
 #[test]
 fn deaths_are_declared_in_order_and_within_the_limits() {
     let in_alarm = |rate| limited(None, alarm(0.55, 3, rate));
-    let table: &[(&str, DeclarationPolicy, Seconds, Seconds)] = &[
-        ("no limit", DeclarationPolicy::IMMEDIATE, &[], &[(0, 10), (1, 10), (2, 10), (3, 10), (4, 10)]),
+    let table: &[(&str, VerdictPolicy, Seconds, Seconds)] = &[
+        ("no limit", VerdictPolicy::IMMEDIATE, &[], &[(0, 10), (1, 10), (2, 10), (3, 10), (4, 10)]),
         (
             "one by one",
             limited(steady("6/m", 1), None),
@@ -169,8 +169,8 @@ fn deaths_are_declared_in_order_and_within_the_limits() {
             &[(0, 10), (1, 70), (2, 130), (3, 190), (4, 250)],
         ),
     ];
-    for (name, declaration, heartbeats, deaths) in table {
-        let mut test = RateLimitTest::new(*declaration, 5);
+    for (name, verdict, heartbeats, deaths) in table {
+        let mut test = RateLimitTest::new(*verdict, 5);
         heartbeats.iter().for_each(|(subject, second)| test.heartbeat_received(*subject, at(*second)));
         test.run_until(at(300));
         assert_eq!(test.deaths, *deaths, "{name}");
@@ -179,8 +179,8 @@ fn deaths_are_declared_in_order_and_within_the_limits() {
 
 #[test]
 fn the_alarm_depends_on_the_number_of_watched_subjects() {
-    let declaration = limited(None, alarm(0.75, 3, "0/s"));
-    let mut test = RateLimitTest::new(declaration, 4);
+    let verdict = limited(None, alarm(0.75, 3, "0/s"));
+    let mut test = RateLimitTest::new(verdict, 4);
     test.heartbeat_received(3, at(9));
     test.run_until(at(12));
     assert_eq!(test.deaths, [], "three of four");
@@ -211,7 +211,7 @@ fn a_restarted_observer_has_its_full_burst_and_an_empty_queue() {
 #[test]
 fn an_observer_declares_no_deaths_while_its_pause_guard_is_active() {
     let (over, hold) = (Span::from_secs(1), Span::from_secs(20));
-    let guarded = DeclarationPolicy {
+    let guarded = VerdictPolicy {
         local_pause_guard: Some(PauseGuard { over, hold }),
         ..limited(steady("6/m", 1), None)
     };
@@ -224,9 +224,8 @@ fn an_observer_declares_no_deaths_while_its_pause_guard_is_active() {
 
 #[test]
 fn a_suspicion_is_confirmed_before_it_is_queued() {
-    let declaration =
-        DeclarationPolicy { confirm_after: Span::from_secs(3), ..limited(steady("6/m", 1), None) };
-    let mut test = RateLimitTest::new(declaration, 2);
+    let verdict = VerdictPolicy { confirm_after: Span::from_secs(3), ..limited(steady("6/m", 1), None) };
+    let mut test = RateLimitTest::new(verdict, 2);
     test.run_until(at(14));
     assert_eq!(test.deaths, [(0, 13)]);
     test.heartbeat_received(1, at(20));

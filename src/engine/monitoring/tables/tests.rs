@@ -3,8 +3,8 @@
 use super::*;
 use crate::engine::cluster::Cluster;
 use crate::engine::monitoring::{
-    AtDeadline, CheckSchedule, DeclarationLimit, DeclarationPolicy, DeclarationRate, HeartbeatTimestamp,
-    MassFailureAlarm, MonitoringPolicy, Notification,
+    AtDeadline, CheckSchedule, HeartbeatTimestamp, MassFailureAlarm, MonitoringPolicy, Notification,
+    VerdictLimit, VerdictPolicy, VerdictRate,
 };
 use crate::engine::outcome::Scorer;
 use crate::engine::outcome::run_outcome::Outcome;
@@ -53,7 +53,7 @@ struct TableTest {
     node_order: NodeOrder,
     checks: Vec<(Time, IndexPair)>,
     table_checks: Vec<(Time, NodeIndex)>,
-    declarations: Vec<(Time, NodeIndex)>,
+    verdicts: Vec<(Time, NodeIndex)>,
 }
 
 impl TableTest {
@@ -63,19 +63,13 @@ impl TableTest {
         let random_streams = RandomStreams::new(1, 0);
         let detector = FailureDetector::new(policy, CLUSTER, &properties, (1, 1), random_streams, scorer);
         let node_order = NodeOrder::new(CLUSTER, |_| 0);
-        TableTest {
-            detector,
-            node_order,
-            checks: Vec::new(),
-            table_checks: Vec::new(),
-            declarations: Vec::new(),
-        }
+        TableTest { detector, node_order, checks: Vec::new(), table_checks: Vec::new(), verdicts: Vec::new() }
     }
 
     /// Runs all events that are due until `now`.
     fn run_until(&mut self, now: Time) {
         loop {
-            self.declarations.extend(self.detector.notifications.drain(..).filter_map(|notification| {
+            self.verdicts.extend(self.detector.notifications.drain(..).filter_map(|notification| {
                 match notification {
                     Notification::DeclareDeaths { observer, time, .. } => Some((time, observer)),
                     Notification::OpinionChanged(..) => None,
@@ -85,13 +79,13 @@ impl TableTest {
             let table_check = (0..self.table_checks.len()).min_by_key(|i| self.table_checks[*i].0);
             let check_at = check.map_or(Time::NEVER, |i| self.checks[i].0);
             let table_check_at = table_check.map_or(Time::NEVER, |i| self.table_checks[i].0);
-            let declaration = (0..self.declarations.len()).min_by_key(|i| self.declarations[*i].0);
-            let declaration_at = declaration.map_or(Time::NEVER, |i| self.declarations[i].0);
-            if check_at.min(table_check_at).min(declaration_at) > now {
+            let verdict = (0..self.verdicts.len()).min_by_key(|i| self.verdicts[*i].0);
+            let verdict_at = verdict.map_or(Time::NEVER, |i| self.verdicts[i].0);
+            if check_at.min(table_check_at).min(verdict_at) > now {
                 return;
             }
-            if let Some(slot) = declaration.filter(|_| declaration_at < check_at.min(table_check_at)) {
-                let (due, node_index) = self.declarations.remove(slot);
+            if let Some(slot) = verdict.filter(|_| verdict_at < check_at.min(table_check_at)) {
+                let (due, node_index) = self.verdicts.remove(slot);
                 self.detector.declare_deaths(&self.node_order, node_index, due);
             } else if let Some(slot) = check.filter(|_| check_at <= table_check_at) {
                 let (due, pair) = self.checks.swap_remove(slot);
@@ -160,40 +154,41 @@ fn run_both(policy: &MonitoringPolicy<VariableTimeout>, seed: u64) -> [Outcome; 
 
 #[test]
 fn a_table_finds_the_same_as_watching_each_pair() {
-    let (s, declaration) = (Span::from_secs, DeclarationPolicy::IMMEDIATE);
+    let (s, verdict) = (Span::from_secs, VerdictPolicy::IMMEDIATE);
     let scan = CheckSchedule::Scan { interval: s(2), phase: Some(Span::from_millis(700)) };
     let mut wrong_opinions = 0;
     let rate = |text: &str| text.parse().expect("a rate");
-    let steady_rate = Some(DeclarationRate { rate: rate("10/m"), burst: 2 });
+    let steady_rate = Some(VerdictRate { rate: rate("10/m"), burst: 2 });
     let alarm = Some(MassFailureAlarm { share: 0.6, min_count: 2, rate: rate("3/m") });
-    let limited = |steady_rate, alarm| DeclarationPolicy {
-        limit: Some(DeclarationLimit { steady_rate, alarm }),
-        ..declaration
-    };
-    for (can_shorten, check, at_deadline, declaration) in [
-        (false, CheckSchedule::Timer, AtDeadline::Late, declaration),
-        (true, scan, AtDeadline::Late, declaration),
-    ]
-    .into_iter()
-    .chain(
-        [
-            (false, CheckSchedule::Timer, declaration),
-            (true, CheckSchedule::Timer, declaration),
-            (false, scan, declaration),
-            (true, CheckSchedule::Grid(s(3)), declaration),
-            (true, CheckSchedule::Timer, DeclarationPolicy { confirm_after: s(2), ..declaration }),
-            (false, CheckSchedule::Timer, DeclarationPolicy { successes: 2, ..declaration }),
-            (false, CheckSchedule::Timer, limited(steady_rate, None)),
-            (true, CheckSchedule::Timer, DeclarationPolicy { successes: 2, ..limited(steady_rate, alarm) }),
-            (
-                true,
-                CheckSchedule::Timer,
-                limited(None, alarm.map(|alarm| MassFailureAlarm { rate: rate("0/s"), ..alarm })),
-            ),
-            (true, scan, DeclarationPolicy { probation: s(4), confirm_after: s(1), ..declaration }),
-        ]
-        .map(|(can_shorten, check, declaration)| (can_shorten, check, AtDeadline::InTime, declaration)),
-    ) {
+    let limited =
+        |steady_rate, alarm| VerdictPolicy { limit: Some(VerdictLimit { steady_rate, alarm }), ..verdict };
+    for (can_shorten, check, at_deadline, verdict) in
+        [(false, CheckSchedule::Timer, AtDeadline::Late, verdict), (true, scan, AtDeadline::Late, verdict)]
+            .into_iter()
+            .chain(
+                [
+                    (false, CheckSchedule::Timer, verdict),
+                    (true, CheckSchedule::Timer, verdict),
+                    (false, scan, verdict),
+                    (true, CheckSchedule::Grid(s(3)), verdict),
+                    (true, CheckSchedule::Timer, VerdictPolicy { confirm_after: s(2), ..verdict }),
+                    (false, CheckSchedule::Timer, VerdictPolicy { successes: 2, ..verdict }),
+                    (false, CheckSchedule::Timer, limited(steady_rate, None)),
+                    (
+                        true,
+                        CheckSchedule::Timer,
+                        VerdictPolicy { successes: 2, ..limited(steady_rate, alarm) },
+                    ),
+                    (
+                        true,
+                        CheckSchedule::Timer,
+                        limited(None, alarm.map(|alarm| MassFailureAlarm { rate: rate("0/s"), ..alarm })),
+                    ),
+                    (true, scan, VerdictPolicy { probation: s(4), confirm_after: s(1), ..verdict }),
+                ]
+                .map(|(can_shorten, check, verdict)| (can_shorten, check, AtDeadline::InTime, verdict)),
+            )
+    {
         let detector = VariableTimeout { can_shorten };
         let policy = MonitoringPolicy {
             detector,
@@ -201,14 +196,14 @@ fn a_table_finds_the_same_as_watching_each_pair() {
             at_deadline,
             timestamp: HeartbeatTimestamp::Arrival,
             counts_late_heartbeats: true,
-            max_delay: Span::LONGEST,
-            declaration,
+            max_latency: Span::LONGEST,
+            verdict,
         };
         for seed in 0..30 {
             let [table, pairwise] = run_both(&policy, seed);
             assert_eq!(
                 table.wrong_opinions, pairwise.wrong_opinions,
-                "{can_shorten} {check:?} {at_deadline:?} {declaration:?} seed {seed}"
+                "{can_shorten} {check:?} {at_deadline:?} {verdict:?} seed {seed}"
             );
             assert_eq!(table.false_suspicions_by_cause, pairwise.false_suspicions_by_cause);
             assert_eq!(

@@ -146,8 +146,8 @@ fn delivery_times_match_the_definition() {
     let source = RandomStreams::new(5, 0).of(RandomPurpose::Loss);
     let delivery = |message: u32, attempt: u8| {
         let mut random = source.at(u64::from(message), u64::from(attempt));
-        let delay = Span::from_millis(u64::from(random.below(500)));
-        (!random.chance(0.4)).then_some(delay)
+        let latency = Span::from_millis(u64::from(random.below(500)));
+        (!random.chance(0.4)).then_some(latency)
     };
     let start = |message: u32| Time::ZERO + Span::from_millis(100 * u64::from(message));
     let mut connections = TcpConnections::new();
@@ -169,7 +169,7 @@ fn delivery_times_match_the_definition() {
             }
         };
         match delivery(message, attempt) {
-            Some(delay) => events.insert((now + delay, message), (Some(segment_id), true)),
+            Some(latency) => events.insert((now + latency, message), (Some(segment_id), true)),
             None => events.insert(
                 (start(message) + connections.retransmit_after(segment_id, RTO), message),
                 (Some(segment_id), false),
@@ -181,8 +181,8 @@ fn delivery_times_match_the_definition() {
         .map(|message| {
             let attempt =
                 (0..60).find(|attempt| delivery(message, *attempt).is_some()).expect("it arrives eventually");
-            let delay = delivery(message, attempt).expect("this attempt arrives");
-            latest = latest.max(start(message) + RTO.times((1 << attempt) - 1) + delay);
+            let latency = delivery(message, attempt).expect("this attempt arrives");
+            latest = latest.max(start(message) + RTO.times((1 << attempt) - 1) + latency);
             (latest, Settled::Delivered(message))
         })
         .collect();

@@ -3,13 +3,13 @@
 use super::*;
 
 #[test]
-fn with_a_protocol_authority_only_its_declarations_count() {
+fn with_a_protocol_authority_only_its_verdicts_count() {
     let mut scorer = scorer_with_authority(Authority::Protocol, 0);
     scorer.node_crashed(N0, 0, at(10));
     scorer.declare(pair(0, 0), at(12), evidence(Some(9)));
     scorer.declare_dead(pair(2, 0), at(14));
     scorer.declare_dead(pair(1, 0), at(15));
-    scorer.declare_alive(pair(2, 0), at(16)); // The other declaration continues, so the node has been marked down since 14 s.
+    scorer.declare_alive(pair(2, 0), at(16)); // The other verdict continues, so the node has been marked down since 14 s.
     scorer.node_restarted(N0, 0, &[], at(30));
     scorer.declare_alive(pair(1, 0), at(33));
     let outcome = finish(scorer, 40);
@@ -22,7 +22,7 @@ fn with_a_protocol_authority_only_its_declarations_count() {
 }
 
 #[test]
-fn a_new_leader_continues_or_ends_the_declarations_of_the_previous_one() {
+fn a_new_leader_continues_or_ends_the_verdicts_of_the_previous_one() {
     let mut scorer = scorer_with_authority(Authority::Protocol, 0);
     scorer.set_election_role(CLUSTER.monitor(0), ElectionRole::Leader, at(1));
     scorer.node_crashed(N0, 0, at(10));
@@ -45,7 +45,7 @@ fn a_restarted_node_is_marked_down_until_it_is_trusted() {
     scorer.trust(pair(0, 0), at(26));
     let outcome = finish(scorer, 30);
     assert_eq!(outcome.false_downtime_nanos, nanos(6));
-    assert_eq!(outcome.wrong_opinions_total(), 0, "the declaration was correct");
+    assert_eq!(outcome.wrong_opinions_total(), 0, "the verdict was correct");
 }
 
 /// Two living nodes have marked each other down.
@@ -144,13 +144,13 @@ fn a_wrong_opinion_ends_with_its_observer_unless_no_other_observer_is_left() {
 }
 
 #[test]
-fn a_declaration_for_the_cluster_lasts_until_it_is_withdrawn() {
+fn a_verdict_for_the_cluster_lasts_until_it_is_withdrawn() {
     let mut scorer = scorer_with_authority(Authority::Protocol, 0);
     scorer.declare_dead(pair(0, 0), at(10));
     scorer.declare_dead(pair(1, 0), at(11));
     crash_of_monitor(&mut scorer, 0, 12);
     crash_of_monitor(&mut scorer, 2, 13);
-    scorer.declare_alive(pair(1, 0), at(16)); // m1 is up, so it also ends the declaration of m0, which is down.
+    scorer.declare_alive(pair(1, 0), at(16)); // m1 is up, so it also ends the verdict of m0, which is down.
     scorer.declare_dead(pair(1, 0), at(20));
     crash_of_monitor(&mut scorer, 1, 22);
     scorer.node_restarted(CLUSTER.monitor(1), 0, &[], at(25)); // It has lost its opinions.

@@ -237,7 +237,7 @@ impl Stretch {
     }
 
     fn probe_timeout(&self) -> Option<Span> {
-        self.exchange.reply.filter(|reply| reply.meaning == ReplyMeaning::Response)?.timeout
+        self.exchange.reply.filter(|reply| reply.meaning == ReplyMeaning::Reply)?.timeout
     }
 
     /// The heartbeat of a round on the link with this number.
@@ -247,7 +247,7 @@ impl Stretch {
         let (first_sent, first_arrived) = (rounds.sent[round], receiver.arrived[round]);
         let (exchange_started, sent, arrived) = match self.exchange.reply.map(|reply| reply.meaning) {
             None | Some(ReplyMeaning::Acknowledgement) => (first_sent, first_sent, first_arrived),
-            Some(ReplyMeaning::Response) => (first_sent, first_arrived, receiver.replied[round]),
+            Some(ReplyMeaning::Reply) => (first_sent, first_arrived, receiver.replied[round]),
             Some(ReplyMeaning::Heartbeat) => (first_arrived, first_arrived, receiver.replied[round]),
         };
         HeartbeatArrival { sent, arrived, counts_from: arrived, exchange_started }

@@ -207,7 +207,7 @@ impl Context<Leader> for TestContext<'_> {
     fn watch_all(&mut self) {}
     fn unwatch(&mut self, _: NodeId) {}
     fn heartbeat_received(&mut self, _: NodeId, _: Time) {}
-    fn response_received(&mut self, _: NodeId, _: Time, _: Time) {}
+    fn reply_received(&mut self, _: NodeId, _: Time, _: Time) {}
     fn next_heartbeat_announced(&mut self, _: NodeId, _: Time, _: Span) {}
     fn heartbeats_received(&mut self, _: u32, _: &[u16], _: Time) {}
 
@@ -217,7 +217,7 @@ impl Context<Leader> for TestContext<'_> {
     fn shared_random(&self, purpose: RandomPurpose) -> Random {
         self.simulation.streams.of(purpose).at(u64::MAX, 0)
     }
-    fn response_missed(&mut self, _: NodeId, _: Time) {}
+    fn reply_missed(&mut self, _: NodeId, _: Time) {}
     fn suspect(&mut self, _: NodeId, _: SuspicionReason) {}
     fn consider_dead(&mut self, _: NodeId, _: SuspicionReason) {}
     fn trust(&mut self, _: NodeId) {}

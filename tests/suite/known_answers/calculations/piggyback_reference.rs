@@ -27,7 +27,7 @@ struct Message {
 }
 
 impl Piggyback {
-    /// The rounds from the first declaration until more than half of the others have declared the member
+    /// The rounds from the first verdict until more than half of the others have declared the member
     /// dead, and until all have.
     pub(crate) fn rounds(&self, random: &mut SplitMix) -> [f64; 2] {
         let mut knows = vec![false; self.members];

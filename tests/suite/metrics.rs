@@ -1,4 +1,4 @@
-//! Measures and goals mean what `docs/measures.md` says, in cases whose results can be derived by hand.
+//! Metrics and goals mean what `docs/metrics.md` says, in cases whose results can be derived by hand.
 
 use std::path::Path;
 
@@ -25,25 +25,25 @@ fn simulate(settings: &[&str]) -> Summary {
     Simulation::new(&Scenario::read(&document, Path::new("")).unwrap_or_else(|error| panic!("{error}"))).run()
 }
 
-fn value(summary: &Summary, measure: &str) -> f64 {
-    summary.estimate(measure).unwrap_or_else(|| panic!("there is no {measure}")).value
+fn value(summary: &Summary, metric: &str) -> f64 {
+    summary.estimate(metric).unwrap_or_else(|| panic!("there is no {metric}")).value
 }
 
 #[track_caller]
 fn assert_values(settings: &[&str], expected: &[(&str, f64)]) {
     let summary = simulate(settings);
-    for (measure, expected) in expected {
-        let found = value(&summary, measure);
+    for (metric, expected) in expected {
+        let found = value(&summary, metric);
         assert!(
             found == *expected || (found - expected).abs() < 1e-6,
-            "{settings:?}: {measure} is {found}, not {expected}"
+            "{settings:?}: {metric} is {found}, not {expected}"
         );
     }
 }
 
 #[track_caller]
-fn assert_goal_missed(settings: &[&str], measure: &str, reason: &str) {
-    let text = format!("{SCENARIO}expect = [{{ measure = '{measure}', below = 1e6 }}]");
+fn assert_goal_missed(settings: &[&str], metric: &str, reason: &str) {
+    let text = format!("{SCENARIO}expect = [{{ metric = '{metric}', below = 1e6 }}]");
     let mut arguments = vec!["run", "-"];
     arguments.extend(settings.iter().flat_map(|setting| ["--set", setting]));
     let output = hbsim_with_input(&text, &arguments);
@@ -107,9 +107,9 @@ fn an_undetected_crash_has_an_infinite_detection_time() {
             &[&faults],
             &[("undetected", 2.0), ("detection_s_p50", 2.501), ("detected_s_mean", 2.501)],
         );
-        for measure in ["detection_s_mean", "detection_s_p99"] {
-            assert_values(&[&faults], &[(measure, f64::INFINITY)]);
-            assert_goal_missed(&[&faults], measure, "never detected 2 of 4 crashes");
+        for metric in ["detection_s_mean", "detection_s_p99"] {
+            assert_values(&[&faults], &[(metric, f64::INFINITY)]);
+            assert_goal_missed(&[&faults], metric, "never detected 2 of 4 crashes");
         }
     }
 }
@@ -137,8 +137,8 @@ fn nodes_that_are_always_marked_down_meet_no_goal_about_false_positives() {
     for warmup in ["warmup=0s", "warmup=1m"] {
         let settings = ["network.loss=1.0", warmup];
         assert_values(&settings, &[("false_positives", 20.0), ("stuck_down", 20.0)]);
-        for measure in ["false_positives", "false_positives_per_node_day", "wrong_opinions_per_pair_day"] {
-            assert_goal_missed(&settings, measure, "marked down most of the time");
+        for metric in ["false_positives", "false_positives_per_node_day", "wrong_opinions_per_pair_day"] {
+            assert_goal_missed(&settings, metric, "marked down most of the time");
         }
     }
 }
@@ -163,7 +163,7 @@ fn time_without_an_observer_does_not_lower_the_rate_of_false_positives() {
 }
 
 #[test]
-fn with_a_quorum_only_its_declarations_are_false_positives() {
+fn with_a_quorum_only_its_verdicts_are_false_positives() {
     for (groups, quorum, false_positives, wrong_opinions) in [
         ("['n0..n6','n7..n9']", 1, 10.0, 42.0),
         ("['n0..n6','n7..n9']", 5, 3.0, 42.0),

@@ -1,4 +1,4 @@
-//! The table of measures: name, estimate and 95 % interval.
+//! The table of metrics: name, estimate and 95 % interval.
 
 use super::{RunReport, WRONG_OPINION_CAUSES};
 use crate::metrics::{Metric, find_metric};
@@ -6,7 +6,7 @@ use crate::output::charts::interval_text;
 use crate::report::ReportTable;
 use crate::units::numbers::{format_number, format_seconds};
 
-/// The labels and the measures. Indented rows are details, which are left out if they are zero or repeat the row that they
+/// The labels and the metrics. Indented rows are details, which are left out if they are zero or repeat the row that they
 /// belong to.
 const ROWS: [(&str, &str); 33] = [
     ("crashes", "crashes"),
@@ -45,8 +45,8 @@ const ROWS: [(&str, &str); 33] = [
 ];
 
 impl RunReport<'_> {
-    /// The measures that apply to this scenario.
-    pub(super) fn measures(&self) -> ReportTable {
+    /// The metrics that apply to this scenario.
+    pub(super) fn metrics(&self) -> ReportTable {
         let (mut rows, mut above) = (Vec::new(), 0.0);
         for (label, name) in ROWS {
             let value = self.value(name);

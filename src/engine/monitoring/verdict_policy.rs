@@ -11,7 +11,7 @@ use crate::units::time::Span;
 crate::table! {
     /// When a suspected node is declared dead, and when it is trusted again.
     #[derive(Copy, PartialEq)]
-    pub struct DeclarationPolicy {
+    pub struct VerdictPolicy {
         /// How long a node must be suspected before it is declared dead.
         pub confirm_after: Span = default(Span::ZERO),
         /// How long the heartbeats of a dead node must have returned before it is trusted again.
@@ -22,13 +22,13 @@ crate::table! {
         #[serde(serialize_with = "serialize_guard")]
         pub local_pause_guard: Option<PauseGuard> = default(GuardOrOff(None)).above(0).or("`\"off\"`") => local_pause_guard.0,
         /// How many nodes an observer may declare dead per time.
-        pub limit: Option<DeclarationLimit> = optional(),
+        pub limit: Option<VerdictLimit> = optional(),
     }
 }
 
-impl DeclarationPolicy {
+impl VerdictPolicy {
     /// Declares a suspected node dead at once, and trusts it again after one heartbeat.
-    pub const IMMEDIATE: DeclarationPolicy = DeclarationPolicy {
+    pub const IMMEDIATE: VerdictPolicy = VerdictPolicy {
         confirm_after: Span::ZERO,
         probation: Span::ZERO,
         successes: 1,
@@ -59,10 +59,10 @@ struct GuardOrOff(Option<PauseGuard>);
 
 /// Limits how many deaths an observer declares.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
-pub struct DeclarationLimit {
+pub struct VerdictLimit {
     /// The limit in normal operation, if there is one.
     #[serde(flatten)]
-    pub steady_rate: Option<DeclarationRate>,
+    pub steady_rate: Option<VerdictRate>,
     /// A stricter limit while too many nodes are suspected at once.
     #[serde(flatten)]
     pub alarm: Option<MassFailureAlarm>,
@@ -70,7 +70,7 @@ pub struct DeclarationLimit {
 
 /// A token bucket: an average rate and a burst.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
-pub struct DeclarationRate {
+pub struct VerdictRate {
     /// The average rate, above zero.
     pub rate: Frequency,
     /// How many deaths can be declared at once after a quiet time.
@@ -91,7 +91,7 @@ pub struct MassFailureAlarm {
     pub rate: Frequency,
 }
 
-impl DeclarationLimit {
+impl VerdictLimit {
     /// How many deaths can be declared without delay after a quiet time, by an observer with at least
     /// `watched` subjects.
     pub fn max_burst(&self, watched: u32) -> u32 {
@@ -103,8 +103,8 @@ impl DeclarationLimit {
     }
 }
 
-impl DeclarationRate {
-    /// The average time between two declarations.
+impl VerdictRate {
+    /// The average time between two verdicts.
     pub(super) fn interval(&self) -> Span {
         self.rate.interval().unwrap_or(Span::LONGEST)
     }
@@ -178,16 +178,16 @@ impl LimitKeys {
     }
 }
 
-impl<C> FromValue<C> for DeclarationLimit {
+impl<C> FromValue<C> for VerdictLimit {
     fn value_type() -> ValueType {
         <LimitKeys as FromValue>::value_type()
     }
 
-    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<DeclarationLimit> {
+    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<VerdictLimit> {
         let LimitKeys { rate, burst, alarm, alarm_min: min_count, alarm_rate } =
             position.read(value, context)?;
-        Some(DeclarationLimit {
-            steady_rate: rate.map(|rate| DeclarationRate { rate, burst }),
+        Some(VerdictLimit {
+            steady_rate: rate.map(|rate| VerdictRate { rate, burst }),
             alarm: alarm.map(|share| MassFailureAlarm { share, min_count, rate: alarm_rate }),
         })
     }

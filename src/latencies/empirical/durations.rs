@@ -6,28 +6,28 @@ use crate::units::time::{ParseSpanError, Span};
 
 /// What is wrong with a file, and how to fix it.
 #[derive(Debug)]
-pub(super) struct DelayFileError {
+pub(super) struct DurationFileError {
     /// The key that the error refers to.
     pub(super) key: &'static str,
     pub(super) reason: String,
     pub(super) help: String,
 }
 
-impl From<FileError> for DelayFileError {
-    fn from(error: FileError) -> DelayFileError {
-        DelayFileError::file(error.reason, error.help)
+impl From<FileError> for DurationFileError {
+    fn from(error: FileError) -> DurationFileError {
+        DurationFileError::file(error.reason, error.help)
     }
 }
 
-impl DelayFileError {
+impl DurationFileError {
     /// An error of the file as a whole.
-    pub(super) fn file(reason: String, help: impl Into<String>) -> DelayFileError {
-        DelayFileError { key: "file", reason, help: help.into() }
+    pub(super) fn file(reason: String, help: impl Into<String>) -> DurationFileError {
+        DurationFileError { key: "file", reason, help: help.into() }
     }
 
     /// An error in a line, counted from 1.
-    pub(super) fn line(file: &str, line: usize, reason: &str, help: impl Into<String>) -> DelayFileError {
-        DelayFileError::file(format!("line {line} of {}: {reason}", file.escape_debug()), help)
+    pub(super) fn line(file: &str, line: usize, reason: &str, help: impl Into<String>) -> DurationFileError {
+        DurationFileError::file(format!("line {line} of {}: {reason}", file.escape_debug()), help)
     }
 }
 
@@ -50,7 +50,7 @@ impl Unit {
 
 /// Parses a duration, or a number if `unit` is given. An error has a reason and a suggestion. `item`
 /// is `line` or `cell`, for error messages.
-pub(super) fn parse_delay(text: &str, unit: Option<Unit>, item: &str) -> Result<Span, (String, String)> {
+pub(super) fn parse_duration(text: &str, unit: Option<Unit>, item: &str) -> Result<Span, (String, String)> {
     let quoted_text = quoted(text);
     let error = |reason: String, help: String| Err((reason, help));
     match (text.parse::<f64>(), unit) {
@@ -60,8 +60,8 @@ pub(super) fn parse_delay(text: &str, unit: Option<Unit>, item: &str) -> Result<
                 return Ok(Span::from_seconds(seconds));
             }
             error(
-                format!("{quoted_text} is not a valid delay"),
-                "a delay is between 0 and ten years".to_owned(),
+                format!("{quoted_text} is not a valid duration"),
+                "a duration is between 0 and ten years".to_owned(),
             )
         }
         (Ok(_), None) => {

@@ -1,9 +1,9 @@
-//! Means and ratios over replications, with Student intervals.
+//! Means and ratios over runs, with Student intervals.
 
 use super::special::student_quantile;
 use super::{Estimate, Interval, TAIL};
 
-/// The mean over replications and its 95 % Student interval with `R - 1` degrees of freedom (A. M. Law,
+/// The mean over runs and its 95 % Student interval with `R - 1` degrees of freedom (A. M. Law,
 /// "Simulation Modeling and Analysis").
 ///
 /// `None` without values. A single value has no interval; equal values have an interval of zero width.
@@ -18,11 +18,11 @@ pub fn mean(values: &[f64]) -> Option<Estimate> {
     Some(Estimate { value, interval: student_interval(value, variance, values.len()) })
 }
 
-/// The ratio `Σx / Σn` over replications `(x, n)`, and its 95 % Student interval with `R - 1` degrees of
+/// The ratio `Σx / Σn` over runs `(x, n)`, and its 95 % Student interval with `R - 1` degrees of
 /// freedom.
 ///
 /// Unlike a mean of ratios, it gives each unit of `n` the same weight. Replications with `n = 0` count as
-/// replications. `None` if `Σn` is 0.
+/// runs. `None` if `Σn` is 0.
 ///
 /// A ratio of exactly 0 or 1 has an interval of zero width, which is misleading. Use [`rate`](super::rate())
 /// for rare events.
@@ -39,7 +39,7 @@ pub fn ratio(pairs: &[(f64, f64)]) -> Option<Estimate> {
 
 /// The linearised variance of a ratio estimate, `1/(R(R-1)) Σ(x - r n)²` divided by the square of the mean
 /// `n` (W. G. Cochran, "Sampling Techniques", on ratio estimators). Not finite for fewer than two
-/// replications.
+/// runs.
 pub(super) fn ratio_variance(pairs: &[(f64, f64)], ratio: f64) -> f64 {
     let size = pairs.len() as f64;
     let mean_units = sum(pairs.iter().map(|&(_, n)| n)) / size;
