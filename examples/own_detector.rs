@@ -8,6 +8,7 @@ use std::path::Path;
 use hbsim::Simulation;
 use hbsim::config::Document;
 use hbsim::engine::traits::{Detector, HeartbeatArrival};
+use hbsim::metrics::Metric;
 use hbsim::scenario::Scenario;
 use hbsim::units::time::{Span, Time};
 
@@ -67,8 +68,8 @@ fn main() -> Result<(), Box<dyn Error>> {
         let value = |metric| summary.estimate(metric).map_or(0.0, |estimate| estimate.value);
         println!(
             "{name}: crashes are detected after {:.2} s, {:.1} wrong opinions per pair and day",
-            value("detection_s_mean"),
-            value("wrong_opinions_per_pair_day"),
+            value(Metric::DetectionMean),
+            value(Metric::WrongOpinionsPerPairDay),
         );
     }
     Ok(())

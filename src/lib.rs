@@ -67,7 +67,7 @@
 //!
 //! let summary = Simulation::new(&scenario).run();
 //!
-//! let detection_time = summary.estimate("detection_s_mean").expect("the crash is detected");
+//! let detection_time = summary.estimate(hbsim::metrics::Metric::DetectionMean).expect("the crash is detected");
 //! assert!((10.0..15.1).contains(&detection_time.value));
 //! # Ok::<(), String>(())
 //! ```

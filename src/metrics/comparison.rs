@@ -1,20 +1,20 @@
 //! How much the metrics of two scenarios differ.
 
-use super::{DETECTION, METRICS, Metric, MetricFormula, RunRecord, Statistic};
+use super::{DETECTION, Estimates, Metric, MetricFormula, RunRecord, Statistic};
 use crate::statistics::{self, ComparisonEstimate, Estimate, Interval, IntervalSource, SampleComparison};
 
 /// What each run adds to each metric: all that a comparison needs.
 pub struct RunContributions {
     runs: usize,
-    /// In the order of [`METRICS`]. Empty if a metric is not a ratio of sums.
+    /// In the order of [`Metric::ALL`]. Empty if a metric is not a ratio of sums.
     by_metric: Vec<Vec<(f64, f64)>>,
 }
 
 /// The metrics of one scenario.
 #[derive(Clone, Copy)]
 pub struct ScenarioMetrics<'a> {
-    /// The values, in the order of [`METRICS`].
-    pub estimates: &'a [Option<Estimate>],
+    /// The values.
+    pub estimates: &'a Estimates,
     /// What each run added to them.
     pub contributions: &'a RunContributions,
 }
@@ -23,7 +23,7 @@ pub struct ScenarioMetrics<'a> {
 #[derive(Clone, Copy)]
 pub struct MetricDifference {
     /// The metric.
-    pub metric: &'static Metric,
+    pub metric: Metric,
     /// Its value.
     pub value: Option<f64>,
     /// Its value in the reference.
@@ -102,17 +102,11 @@ impl RunContributions {
     pub fn of(records: &[RunRecord]) -> RunContributions {
         let undetected =
             |times: &Vec<f64>| (times.iter().filter(|time| time.is_infinite()).count() as f64, 1.0);
-        let of = |metric: &Metric| match metric.formula {
+        let of = |metric: &Metric| match metric.formula() {
             MetricFormula::Undetected => DETECTION.samples(records).iter().map(undetected).collect(),
             formula => records.iter().map_while(|run| contribution(formula, run)).collect(),
         };
-        RunContributions { runs: records.len(), by_metric: METRICS.iter().map(of).collect() }
-    }
-
-    /// What each run adds to the metric `name`.
-    pub fn for_metric(&self, name: &str) -> &[(f64, f64)] {
-        let position = super::metric_names().position(|candidate| candidate == name);
-        position.and_then(|position| self.by_metric.get(position)).map_or(&[], Vec::as_slice)
+        RunContributions { runs: records.len(), by_metric: Metric::ALL.iter().map(of).collect() }
     }
 }
 
@@ -143,26 +137,26 @@ fn contribution(formula: MetricFormula, run: &RunRecord) -> Option<(f64, f64)> {
     }
 }
 
-/// How much each metric differs from that of the reference, in the order of [`METRICS`]. `are_paired` means
+/// How much each metric differs from that of the reference, in the order of [`Metric::ALL`]. `are_paired` means
 /// that runs with the same number used the same random numbers.
 pub fn metric_differences(
     reference: ScenarioMetrics<'_>,
     other: ScenarioMetrics<'_>,
     are_paired: bool,
 ) -> Vec<MetricDifference> {
-    let of = |position: usize| MetricPair {
-        metric: &METRICS[position],
-        estimates: [reference, other].map(|metrics| metrics.estimates.get(position).copied().flatten()),
-        parts: [reference, other].map(|metrics| metrics.contributions.by_metric[position].as_slice()),
+    let of = |metric: Metric| MetricPair {
+        metric,
+        estimates: [reference, other].map(|metrics| metrics.estimates.get(metric)),
+        parts: [reference, other].map(|metrics| metrics.contributions.by_metric[metric as usize].as_slice()),
         runs: [reference, other].map(|metrics| metrics.contributions.runs),
         are_paired,
     };
-    (0..METRICS.len()).map(|position| of(position).difference()).collect()
+    Metric::ALL.iter().map(|metric| of(*metric).difference()).collect()
 }
 
 /// A metric in the reference and in the other scenario.
 struct MetricPair<'a> {
-    metric: &'static Metric,
+    metric: Metric,
     estimates: [Option<Estimate>; 2],
     parts: [&'a [(f64, f64)]; 2],
     runs: [usize; 2],
@@ -187,7 +181,7 @@ impl MetricPair<'_> {
         if value.is_none() || reference.is_none() {
             return unknown(NoIntervalReason::MissingValue);
         }
-        if matches!(self.metric.formula, MetricFormula::CrashDuration(..))
+        if matches!(self.metric.formula(), MetricFormula::CrashDuration(..))
             && [value, reference].contains(&Some(f64::INFINITY))
         {
             return unknown(NoIntervalReason::UndetectedCrashes);
@@ -220,7 +214,7 @@ impl MetricPair<'_> {
     /// Whether the metric grows with the number of runs.
     fn is_total(&self) -> bool {
         matches!(
-            self.metric.formula,
+            self.metric.formula(),
             MetricFormula::Total(_)
                 | MetricFormula::Undetected
                 | MetricFormula::RareCount(_)
@@ -230,7 +224,7 @@ impl MetricPair<'_> {
 
     /// Whether neither scenario has events, so that nothing is known about their size.
     fn has_no_events(&self) -> bool {
-        match self.metric.formula {
+        match self.metric.formula() {
             MetricFormula::Total(_)
             | MetricFormula::Undetected
             | MetricFormula::Sum(_)
@@ -254,7 +248,7 @@ impl MetricPair<'_> {
     }
 
     fn difference_and_ratio(&self) -> Option<IntervalResult> {
-        match self.metric.formula {
+        match self.metric.formula() {
             MetricFormula::RareCount(_) | MetricFormula::Rate(_) => {
                 let (comparison, method) = self.rates(|part| part)?;
                 Some((Some(comparison.difference), comparison.ratio, method))

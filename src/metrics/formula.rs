@@ -171,11 +171,6 @@ impl MetricFormula {
         !matches!(self, MetricFormula::Total(_) | MetricFormula::Undetected)
     }
 
-    /// Whether the interval is unknown if the value is zero.
-    pub fn is_unknown_at_zero(self) -> bool {
-        matches!(self, MetricFormula::Sum(_) | MetricFormula::Share(_))
-    }
-
     /// The value over these runs; `None` if there is none.
     pub fn estimate(self, runs: &[RunRecord], samples: &CrashDurations) -> Option<Estimate> {
         match self {

@@ -6,6 +6,7 @@ use super::*;
 use crate::engine::cluster::NodeId;
 use crate::engine::digest::Digest;
 use crate::engine::outcome::message_counts::MessageCounts;
+use crate::engine::outcome::run_outcome::Cause;
 use crate::engine::outcome::run_outcome::{CrashRecord, Leadership, Outcome};
 use crate::engine::receive_queue::WaitTimes;
 use crate::statistics::Interval;
@@ -27,7 +28,7 @@ fn quiet_run() -> RunRecord {
 }
 
 fn of(records: &[RunRecord], name: &str) -> Option<Estimate> {
-    find_estimate(&summarise(records), name)
+    Estimates::of(records).get(Metric::from_name(name).expect("a metric"))
 }
 
 fn at(seconds: u64) -> Time {
@@ -36,10 +37,10 @@ fn at(seconds: u64) -> Time {
 
 #[test]
 fn metric_names_are_unique() {
-    let mut all: Vec<&str> = metric_names().collect();
+    let mut all: Vec<&str> = Metric::names().collect();
     all.sort_unstable();
     all.dedup();
-    assert_eq!(all.len(), METRICS.len());
+    assert_eq!(all.len(), Metric::ALL.len());
 }
 
 #[test]
@@ -165,7 +166,7 @@ fn wrong_opinions_that_are_cut_off_count_with_their_time() {
     assert_eq!(value("wrong_opinion_recurrence_s_mean"), Some(200.0 / 3.0));
     assert_eq!(value("good_period_s_mean"), Some(180.0 / 3.0));
     assert_eq!(value("query_accuracy"), Some(1.0 - 20.0 / 200.0));
-    assert_eq!(value("wrong_opinions_per_pair_day"), Some(3.0 / 200.0 * SECONDS_PER_DAY));
+    assert_eq!(value("wrong_opinions_per_pair_day"), Some(3.0 / 200.0 * 86_400.0));
     assert_eq!(value("wrong_opinions_censored"), Some(1.0));
     let without_end = [run(3, 0, 0, 30), run(1, 0, 0, 10)];
     assert_eq!(of(&without_end, "wrong_opinion_s_mean"), None, "none of them ended");

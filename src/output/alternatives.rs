@@ -7,22 +7,23 @@ use super::Summary;
 use super::charts::{differ, number_axis, plotted_value, time_axis};
 use super::pareto::pareto_front;
 use super::setup::{list_text, range_text};
+use crate::metrics::Metric;
 use crate::report::chart::NumberAxis;
 use crate::statistics::Estimate;
 use crate::units::numbers::{byte_rate, counted, how_often, short_duration, short_number, sort_by_number};
 
 /// The metrics that are shown of each alternative.
-const MAIN_METRICS: [&str; 12] = [
-    "detected",
-    "undetected",
+const MAIN_METRICS: [Metric; 12] = [
+    Metric::Detected,
+    Metric::Undetected,
     DETECTION.metric,
-    "detection_s_p99",
-    "detection_all_s_mean",
-    "false_positives",
+    Metric::DetectionP99,
+    Metric::DetectionAllMean,
+    Metric::FalsePositives,
     RATE.metric,
     PER_RUN.metric,
-    "false_downtime_s",
-    "stuck_down",
+    Metric::FalseDowntime,
+    Metric::StuckDown,
     MESSAGES.metric,
     BYTES.metric,
 ];
@@ -37,16 +38,21 @@ impl MainMetrics {
     pub(super) fn of(summary: &Summary) -> MainMetrics {
         MainMetrics {
             replications: summary.replications,
-            estimates: MAIN_METRICS.map(|name| summary.estimate(name)),
+            estimates: MAIN_METRICS.map(|metric| summary.estimate(metric)),
         }
     }
 
-    fn estimate(&self, name: &str) -> Option<Estimate> {
-        self.estimates[MAIN_METRICS.iter().position(|metric| *metric == name)?]
+    fn estimate(&self, metric: Metric) -> Option<Estimate> {
+        self.estimates[MAIN_METRICS.iter().position(|main| *main == metric).expect("it is a main metric")]
     }
 
-    fn value(&self, name: &str) -> f64 {
-        self.estimate(name).map_or(0.0, |estimate| estimate.value)
+    fn value(&self, metric: Metric) -> Option<f64> {
+        self.estimate(metric).map(|estimate| estimate.value)
+    }
+
+    /// Whether a count is above zero.
+    fn has_any(&self, metric: Metric) -> bool {
+        self.value(metric).is_some_and(|count| count > 0.0)
     }
 }
 
@@ -73,31 +79,34 @@ pub(super) struct Alternatives<'a> {
     pub(super) columns: Vec<String>,
     pub(super) all: Vec<Alternative>,
     /// Whether pairs of runs show a difference in a metric between two alternatives whose own intervals overlap.
-    pub(super) pairs_differ: &'a dyn Fn([usize; 2], &str) -> bool,
+    pub(super) pairs_differ: &'a dyn Fn([usize; 2], Metric) -> bool,
 }
 
 /// A metric by which alternatives are compared. Lower values are better.
 #[derive(Clone, Copy)]
 pub(super) struct Criterion {
-    pub(super) metric: &'static str,
+    pub(super) metric: Metric,
     pub(super) label: &'static str,
     /// Formats a value for a table.
     pub(super) format: fn(f64) -> String,
 }
 
 pub(super) const DETECTION: Criterion =
-    Criterion { metric: "detection_s_mean", label: "mean detection time", format: short_duration };
+    Criterion { metric: Metric::DetectionMean, label: "mean detection time", format: short_duration };
 const RATE: Criterion = Criterion {
-    metric: "false_positives_per_node_day",
+    metric: Metric::FalsePositivesPerNodeDay,
     label: "false positives per node and day",
     format: short_number,
 };
-const PER_RUN: Criterion =
-    Criterion { metric: "false_positives_per_run", label: "false positives per run", format: short_number };
+const PER_RUN: Criterion = Criterion {
+    metric: Metric::FalsePositivesPerRun,
+    label: "false positives per run",
+    format: short_number,
+};
 pub(super) const MESSAGES: Criterion =
-    Criterion { metric: "messages_per_s", label: "messages per second", format: short_number };
+    Criterion { metric: Metric::MessagesPerSecond, label: "messages per second", format: short_number };
 pub(super) const BYTES: Criterion =
-    Criterion { metric: "bytes_per_s", label: "bytes per second", format: byte_rate };
+    Criterion { metric: Metric::BytesPerSecond, label: "bytes per second", format: byte_rate };
 
 /// The lowest or highest value of a criterion, and the alternatives that do not differ measurably from it.
 struct Extreme {
@@ -108,14 +117,14 @@ struct Extreme {
 impl Alternatives<'_> {
     /// How fast, how often wrong, at what cost.
     pub(super) fn answer(&self) -> String {
-        let warning = |metric: &str, text: &str| {
-            let affected = self.matching(|metrics| metrics.value(metric) > 0.0);
+        let warning = |metric: Metric, text: &str| {
+            let affected = self.matching(|metrics| metrics.has_any(metric));
             (!affected.is_empty()).then(|| format!("{text} ({}).", self.names(&affected)))
         };
-        let undetected = warning("undetected", "Some crashes are never detected");
+        let undetected = warning(Metric::Undetected, "Some crashes are never detected");
         let start = if undetected.is_some() { "In the other cases, a" } else { "A" };
         let sentences = [
-            warning("stuck_down", "Living nodes stay marked down"),
+            warning(Metric::StuckDown, "Living nodes stay marked down"),
             undetected,
             self.range(DETECTION, short_duration)
                 .map(|range| format!("{start} crash is detected on average after {range}.")),
@@ -126,14 +135,14 @@ impl Alternatives<'_> {
     }
 
     fn false_positive_sentence(&self) -> Option<String> {
-        let without = self.matching(|metrics| metrics.value("false_positives") == 0.0);
+        let without = self.matching(|metrics| metrics.value(Metric::FalsePositives) == Some(0.0));
         let criterion = self.false_positives();
         if without.len() == self.all.len() {
             Some("No false positives.".to_owned())
         } else if !without.is_empty()
             || self.all.iter().any(|one| one.metrics.estimate(criterion.metric).is_none())
         {
-            let others = self.matching(|metrics| metrics.value("false_positives") > 0.0);
+            let others = self.matching(|metrics| metrics.has_any(Metric::FalsePositives));
             let fastest = self
                 .extremes(DETECTION, &without)
                 .filter(|_| self.is_choice && self.varies(DETECTION))
@@ -248,7 +257,7 @@ impl Alternatives<'_> {
                 count
                     if 2 * count > self.all.len()
                         && members.iter().all(|index| {
-                            !differ(value, self.all[*index].metrics.value(criterion.metric))
+                            self.estimate(*index, criterion).is_some_and(|other| !differ(value, other.value))
                         }) =>
                 {
                     format!("about {} ({})", format(value), self.names(&members))
@@ -271,7 +280,7 @@ impl Alternatives<'_> {
     pub(super) fn finding(&self, criterion: Criterion) -> Option<String> {
         let [low, high] = self.extremes(criterion, &self.indices()).filter(|_| self.varies(criterion))?;
         let (first, rest) = criterion.label.split_at(1);
-        let without = self.matching(|metrics| metrics.value("false_positives") == 0.0);
+        let without = self.matching(|metrics| metrics.value(Metric::FalsePositives) == Some(0.0));
         Some(match low.value {
             0.0 if criterion.metric == self.false_positives().metric => {
                 format!("No false positive was seen with {}", self.names(&without))
@@ -300,10 +309,10 @@ impl Alternatives<'_> {
     /// The alternatives that no other beats in both detection time and false positives, the fastest first.
     pub(super) fn best_trade_offs(&self) -> Vec<usize> {
         let criteria = [DETECTION, self.false_positives()];
-        let point = |index: usize| match self.all[index].metrics.value("stuck_down") {
-            0.0 => criteria
+        let point = |index: usize| match self.all[index].metrics.has_any(Metric::StuckDown) {
+            false => criteria
                 .map(|criterion| self.estimate(index, criterion).map_or(f64::NAN, |estimate| estimate.value)),
-            _ => [f64::NAN; 2],
+            true => [f64::NAN; 2],
         };
         let points: Vec<[f64; 2]> = (0..self.all.len()).map(point).collect();
         let is_best = pareto_front(&points);

@@ -1,7 +1,6 @@
 //! Checks the expectations of a scenario, using the less favourable end of each 95 % interval.
 
 use super::summary::Summary;
-use crate::metrics;
 use crate::metrics::{CrashDuration, DetectedBy, Metric, MetricFormula, Statistic};
 use crate::scenario::Expectation;
 use crate::statistics::{Estimate, Interval, observations_to_bound};
@@ -18,12 +17,10 @@ pub struct ExpectationResult {
 
 /// Checks an expectation against the results.
 pub fn check_expectation(expectation: &Expectation, summary: &Summary) -> ExpectationResult {
-    let estimate = metrics::find_estimate(&summary.estimates, expectation.metric);
-    let (Some(estimate), Some(metric)) = (estimate, metrics::find_metric(expectation.metric)) else {
-        let is_rate = metrics::find_metric(expectation.metric).is_some_and(|metric| {
-            matches!(metric.formula, MetricFormula::Rate(_) | MetricFormula::Recurrence(_))
-        });
-        let reason = if is_rate && summary.estimate("query_accuracy").is_some() {
+    let metric = expectation.metric;
+    let Some(estimate) = summary.estimate(metric) else {
+        let is_rate = matches!(metric.formula(), MetricFormula::Rate(_) | MetricFormula::Recurrence(_));
+        let reason = if is_rate && summary.estimate(Metric::QueryAccuracy).is_some() {
             "a fault that happens once per run has no rate: repeat it with mtbf or every, or set an expectation for \
              false_positives_per_run"
         } else {
@@ -45,7 +42,7 @@ pub fn check_expectation(expectation: &Expectation, summary: &Summary) -> Expect
 struct ExpectationCheck<'a> {
     expectation: &'a Expectation,
     estimate: Estimate,
-    metric: &'a Metric,
+    metric: Metric,
     /// Formats values of the metric.
     format: fn(f64) -> String,
     summary: &'a Summary,
@@ -65,7 +62,7 @@ impl ExpectationCheck<'_> {
             below.is_none_or(|bound| high < bound.as_number())
                 && above.is_none_or(|bound| low > bound.as_number())
         };
-        if !metric.formula.is_estimate() || estimate.value.is_infinite() && estimate.interval.is_none() {
+        if !metric.formula().is_estimate() || estimate.value.is_infinite() && estimate.interval.is_none() {
             let exact = Interval { low: estimate.value, high: estimate.value };
             return (meets(exact), format!("the value is {value}"));
         }
@@ -75,7 +72,7 @@ impl ExpectationCheck<'_> {
         if below.is_some() && interval.high == f64::INFINITY {
             return (false, format!("the value is {value}, but {}", self.why_no_upper_end()));
         }
-        let value = match metric.formula {
+        let value = match metric.formula() {
             MetricFormula::RareCount(_) | MetricFormula::Rate(_) if estimate.value == 0.0 => {
                 "none was seen".to_owned()
             }
@@ -90,21 +87,21 @@ impl ExpectationCheck<'_> {
         (meets(interval), format!("{value}, judged by {ends} of its 95 % interval"))
     }
 
-    fn count(&self, name: &str) -> f64 {
-        self.summary.estimate(name).map_or(0.0, |estimate| estimate.value)
+    fn count(&self, metric: Metric) -> f64 {
+        self.summary.estimates.total(metric)
     }
 
     /// A node that stays marked down has few false positives, but this must not meet a goal about them.
     fn stuck_nodes(&self) -> Option<String> {
-        let limits_errors = match self.metric.formula {
+        let limits_errors = match self.metric.formula() {
             MetricFormula::Rate(_) => self.expectation.below.is_some(),
             MetricFormula::Recurrence(_) => self.expectation.above.is_some(),
             _ => {
-                matches!(self.metric.name, "false_positives" | "wrong_opinions")
+                matches!(self.metric, Metric::FalsePositives | Metric::WrongOpinions)
                     && self.expectation.below.is_some()
             }
         };
-        let stuck = self.count("stuck_down");
+        let stuck = self.count(Metric::StuckDown);
         (limits_errors && stuck > 0.0).then(|| {
             format!("living nodes were marked down most of the time ({} in all runs)", format_number(stuck))
         })
@@ -112,7 +109,7 @@ impl ExpectationCheck<'_> {
 
     /// Explains a detection time that misses its upper limit because it is infinite.
     fn undetected_crashes(&self) -> Option<String> {
-        let MetricFormula::CrashDuration(duration, _) = self.metric.formula else { return None };
+        let MetricFormula::CrashDuration(duration, _) = self.metric.formula() else { return None };
         let is_missed = self.expectation.below.is_some() && self.estimate.value.is_infinite();
         is_missed.then(|| match duration {
             CrashDuration::Detection(DetectedBy::Authority) => self.undetected_text(),
@@ -121,13 +118,14 @@ impl ExpectationCheck<'_> {
     }
 
     fn undetected_text(&self) -> String {
-        let [undetected, crashes] = ["undetected", "crashes"].map(|name| format_number(self.count(name)));
+        let [undetected, crashes] =
+            [Metric::Undetected, Metric::Crashes].map(|metric| format_number(self.count(metric)));
         format!("the cluster never detected {undetected} of {crashes} crashes")
     }
 
     /// Explains why there is no interval, and what to do about it.
     fn why_no_interval(&self) -> String {
-        match self.metric.formula {
+        match self.metric.formula() {
             _ if self.summary.replications == 1 => "one run gives no interval: use more replications".to_owned(),
             MetricFormula::Accuracy(_) if self.estimate.value == 1.0 => {
                 "no wrong opinion was seen, so their duration is unknown: simulate longer, or set an expectation for \
@@ -145,15 +143,15 @@ impl ExpectationCheck<'_> {
 
     /// Explains why there is no upper limit, and what to do about it.
     fn why_no_upper_end(&self) -> String {
-        match self.metric.formula {
+        match self.metric.formula() {
             MetricFormula::Recurrence(_) => {
                 "it never happened, so there is no upper limit: simulate longer".to_owned()
             }
             MetricFormula::CrashDuration(_, Statistic::Quantile(level)) if level < 1.0 => {
                 let needed = observations_to_bound(level) as f64;
-                let reason = if self.count("detected") < needed {
+                let reason = if self.count(Metric::Detected) < needed {
                     format!("an upper limit needs at least {} detected crashes", format_number(needed))
-                } else if self.count("undetected") > 0.0 {
+                } else if self.count(Metric::Undetected) > 0.0 {
                     format!("it has no upper limit, because {}", self.undetected_text())
                 } else {
                     format!(
@@ -174,7 +172,7 @@ impl ExpectationCheck<'_> {
 }
 
 fn expectation_text(expectation: &Expectation, format: fn(f64) -> String) -> String {
-    let mut text = expectation.metric.to_owned();
+    let mut text = expectation.metric.name().to_owned();
     if let Some(bound) = expectation.below {
         text.push_str(&format!(" below {}", format(bound.as_number())));
     }

@@ -6,7 +6,6 @@ use super::charts::interval_text;
 use super::predicted_detection;
 use super::setup::{cluster_text, conditions_text};
 use super::summary::Summary;
-use crate::metrics;
 use crate::metrics::{CrashDuration, Metric, MetricFormula, RunRecord};
 use crate::report::serialize_precisely;
 use crate::report::{Block, Report, ReportTable};
@@ -160,8 +159,8 @@ impl SimulatedValue {
             |class| records.iter().flat_map(move |run| CrashDuration::Detection(class).seconds(run));
         let extreme = match claim.observable {
             None => return without_value(cannot("")),
-            Some(Observable::Metric(name)) => {
-                return SimulatedValue::from_metric(claim, name, summary, records);
+            Some(Observable::Metric(metric)) => {
+                return SimulatedValue::from_metric(claim, metric, summary, records);
             }
             Some(Observable::ShortestDetection(class)) => detection_times(class).reduce(f64::min),
             Some(Observable::LongestDetection(class)) => detection_times(class).reduce(f64::max),
@@ -177,12 +176,12 @@ impl SimulatedValue {
     /// Compares a claim with a metric of the summary.
     fn from_metric(
         claim: &TheoryClaim,
-        name: &str,
+        metric: Metric,
         summary: &Summary,
         records: &[RunRecord],
     ) -> SimulatedValue {
         let cannot = |why: &str| Agreement::CannotTell(why.to_owned());
-        let Some(Estimate { value, interval }) = metrics::find_estimate(&summary.estimates, name) else {
+        let Some(Estimate { value, interval }) = summary.estimates.get(metric) else {
             return SimulatedValue {
                 value: None,
                 interval: None,
@@ -196,17 +195,15 @@ impl SimulatedValue {
         if let Some(why) = &claim.not_comparable {
             return simulated(cannot(why));
         }
-        if value.is_infinite() && name.starts_with("detection") {
+        if value.is_infinite() && matches!(metric.formula(), MetricFormula::CrashDuration(..)) {
             return simulated(cannot("some crashes were never detected"));
         }
-        let Some(wide) =
-            metrics::find_metric(name).and_then(|metric| wide_interval(metric, interval, records))
-        else {
+        let Some(wide) = wide_interval(metric, interval, records) else {
             return simulated(cannot("there are too few events for an interval"));
         };
         let theory = claim.value.number().unwrap_or_default();
         let agreement = match agreement_of(claim, wide) {
-            Agreement::Agrees if is_inconclusive(name, value, theory, wide, records) => {
+            Agreement::Agrees if is_inconclusive(metric, value, theory, wide, records) => {
                 cannot("there were too few events")
             }
             agreement => agreement,
@@ -217,15 +214,15 @@ impl SimulatedValue {
 
 /// Whether the interval is too wide to decide anything: no event was seen and few were expected, or the interval is wider
 /// than twice the expected value.
-fn is_inconclusive(name: &str, value: f64, theory: f64, wide: Interval, records: &[RunRecord]) -> bool {
-    let counts = metrics::find_metric(name).and_then(|metric| event_counts(metric.formula, records));
+fn is_inconclusive(metric: Metric, value: f64, theory: f64, wide: Interval, records: &[RunRecord]) -> bool {
+    let counts = event_counts(metric.formula(), records);
     if let Some(counts) = counts {
         let observed: u64 = counts.iter().map(|(count, _)| count).sum();
         let exposure: f64 = counts.iter().map(|(_, exposure)| exposure).sum();
-        let is_count = name == "wrong_opinions";
-        let expected = match name {
-            _ if is_count => theory,
-            "wrong_opinion_recurrence_s_mean" => exposure / theory,
+
+        let expected = match metric {
+            Metric::WrongOpinions => theory,
+            Metric::WrongOpinionRecurrenceMean => exposure / theory,
             _ => exposure * theory,
         };
         return observed == 0 && expected > 0.0 && expected < MIN_EXPECTED_EVENTS;
@@ -235,12 +232,12 @@ fn is_inconclusive(name: &str, value: f64, theory: f64, wide: Interval, records:
 }
 
 /// The interval with an error probability of [`FALSE_DISAGREEMENT_PROBABILITY`].
-fn wide_interval(metric: &Metric, interval: Option<Interval>, records: &[RunRecord]) -> Option<Interval> {
+fn wide_interval(metric: Metric, interval: Option<Interval>, records: &[RunRecord]) -> Option<Interval> {
     let tail = FALSE_DISAGREEMENT_PROBABILITY / 2.0;
-    if let Some(events) = event_counts(metric.formula, records) {
+    if let Some(events) = event_counts(metric.formula(), records) {
         let total = statistics::expected_total_interval(&events, tail)?;
         let exposure: f64 = events.iter().map(|(_, exposure)| exposure).sum();
-        return Some(match metric.formula {
+        return Some(match metric.formula() {
             MetricFormula::RareCount(_) => total,
             MetricFormula::Recurrence(_) => {
                 Interval { low: exposure / total.high, high: exposure / total.low }
@@ -396,7 +393,7 @@ impl<'a> ClaimJson<'a> {
             },
             reason,
             metric: claim.observable.map(|observable| match observable {
-                Observable::Metric(name) => name,
+                Observable::Metric(metric) => metric.name(),
                 Observable::ShortestDetection(_) => "the shortest detection",
                 Observable::LongestDetection(_) => "the longest detection",
             }),

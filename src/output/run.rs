@@ -13,6 +13,7 @@ mod tests;
 use super::setup::{all_values, author_notes, cluster_text, few_runs_note};
 use super::{ChartData, Explanation, Summary, Timeline};
 use crate::engine::outcome::run_outcome::Cause;
+use crate::metrics::Metric;
 use crate::metrics::RunRecord;
 use crate::report::chart::Chart;
 use crate::report::{Block, Report, Section};
@@ -22,15 +23,15 @@ use crate::statistics::Estimate;
 use answer::Question;
 
 /// The causes of wrong opinions in words, and the metrics that count them.
-pub(super) const WRONG_OPINION_CAUSES: [(&str, &str); Cause::ALL.len()] = [
-    ("reports of others", "wrong_opinions_relay"),
-    ("partitions", "wrong_opinions_partition"),
-    ("paused nodes", "wrong_opinions_pause"),
-    ("paused observers", "wrong_opinions_observer_pause"),
-    ("overload", "wrong_opinions_overload"),
-    ("packet loss", "wrong_opinions_loss"),
-    ("slow starts", "wrong_opinions_start_up"),
-    ("late heartbeats", "wrong_opinions_latency"),
+pub(super) const WRONG_OPINION_CAUSES: [(&str, Metric); Cause::ALL.len()] = [
+    ("reports of others", Metric::WrongOpinionsRelay),
+    ("partitions", Metric::WrongOpinionsPartition),
+    ("paused nodes", Metric::WrongOpinionsPause),
+    ("paused observers", Metric::WrongOpinionsObserverPause),
+    ("overload", Metric::WrongOpinionsOverload),
+    ("packet loss", Metric::WrongOpinionsLoss),
+    ("slow starts", Metric::WrongOpinionsStartUp),
+    ("late heartbeats", Metric::WrongOpinionsLatency),
 ];
 
 /// The results of all runs of a scenario.
@@ -110,18 +111,23 @@ impl RunReport<'_> {
         ]
     }
 
-    /// The value of a metric; zero if there is nothing to measure.
-    fn value(&self, name: &str) -> f64 {
-        self.summary.value(name)
+    fn value(&self, metric: Metric) -> Option<f64> {
+        self.summary.estimates.value(metric)
+    }
+
+    fn total(&self, metric: Metric) -> f64 {
+        self.summary.estimates.total(metric)
     }
 
     /// False positives per node-day. If nodes stay marked down, a rate would only depend on the duration of the run.
     fn false_positive_rate(&self) -> Option<Estimate> {
-        self.summary.estimate("false_positives_per_node_day").filter(|_| self.value("stuck_down") == 0.0)
+        self.summary
+            .estimate(Metric::FalsePositivesPerNodeDay)
+            .filter(|_| self.total(Metric::StuckDown) == 0.0)
     }
 
     /// The sum over all runs.
-    fn total(&self, of_run: impl Fn(&RunRecord) -> f64) -> f64 {
+    fn sum_over_runs(&self, of_run: impl Fn(&RunRecord) -> f64) -> f64 {
         self.records.iter().map(of_run).sum()
     }
 

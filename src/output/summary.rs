@@ -3,7 +3,8 @@
 use std::io;
 
 use crate::engine::digest::Digest;
-use crate::metrics::{METRICS, RunRecord, find_estimate, summarise};
+use crate::metrics::Metric;
+use crate::metrics::{Estimates, RunRecord};
 use crate::report::{DataTable, DataWriter};
 use crate::scenario::Scenario;
 use crate::statistics::{Estimate, Interval};
@@ -18,8 +19,8 @@ pub struct Summary {
     pub seed: u64,
     /// The number of runs.
     pub replications: u32,
-    /// The estimates, in the order of [`METRICS`].
-    pub estimates: Vec<Option<Estimate>>,
+    /// The estimates.
+    pub estimates: Estimates,
     /// The calculated number of wrong opinions per pair and day, if there is a formula. It does not depend on the simulation.
     pub calculated: Option<f64>,
     /// The digest of all runs.
@@ -27,14 +28,9 @@ pub struct Summary {
 }
 
 impl Summary {
-    /// The estimate of a metric, named as its column. `None` if there is nothing to measure.
-    pub fn estimate(&self, name: &str) -> Option<Estimate> {
-        find_estimate(&self.estimates, name)
-    }
-
-    /// The value of a metric; zero if there is nothing to measure.
-    pub fn value(&self, name: &str) -> f64 {
-        self.estimate(name).map_or(0.0, |estimate| estimate.value)
+    /// The estimate of a metric. `None` if there is nothing to measure.
+    pub fn estimate(&self, metric: Metric) -> Option<Estimate> {
+        self.estimates.get(metric)
     }
 
     /// Summarises all runs of a scenario.
@@ -45,7 +41,7 @@ impl Summary {
             name: scenario.name.clone(),
             seed: scenario.seed,
             replications: records.len() as u32,
-            estimates: summarise(records),
+            estimates: Estimates::of(records),
             calculated: wrong_opinions_per_pair_day(scenario),
             digest,
         }
@@ -59,11 +55,11 @@ impl Summary {
     /// The names of the columns of `summary.csv`.
     pub fn columns() -> Vec<String> {
         let mut columns = vec!["scenario".to_owned(), "seed".to_owned(), "replications".to_owned()];
-        for metric in METRICS {
-            columns.push(metric.name.to_owned());
-            if metric.formula.is_estimate() {
-                columns.push(format!("{}_low", metric.name));
-                columns.push(format!("{}_high", metric.name));
+        for metric in Metric::ALL {
+            columns.push(metric.name().to_owned());
+            if metric.formula().is_estimate() {
+                columns.push(format!("{}_low", metric.name()));
+                columns.push(format!("{}_high", metric.name()));
             }
         }
         columns.push("wrong_opinions_per_pair_day_calculated".to_owned());
@@ -74,9 +70,10 @@ impl Summary {
     /// The row of `summary.csv`.
     pub fn cells(&self) -> Vec<String> {
         let mut cells = vec![self.name.clone(), self.seed.to_string(), self.replications.to_string()];
-        for (metric, estimate) in METRICS.iter().zip(&self.estimates) {
-            cells.push(value_cell(*estimate));
-            if metric.formula.is_estimate() {
+        for metric in Metric::ALL {
+            let estimate = self.estimate(*metric);
+            cells.push(value_cell(estimate));
+            if metric.formula().is_estimate() {
                 let interval = estimate.and_then(|estimate| estimate.interval);
                 let Interval { low, high } = interval.unwrap_or(Interval { low: f64::NAN, high: f64::NAN });
                 cells.push(precise_number(low));
@@ -92,7 +89,7 @@ impl Summary {
 /// The names of the columns of `runs.csv`.
 fn run_columns() -> Vec<String> {
     let mut columns = vec!["scenario".to_owned(), "seed".to_owned(), "run".to_owned()];
-    columns.extend(METRICS.iter().map(|metric| metric.name.to_owned()));
+    columns.extend(Metric::ALL.iter().map(|metric| metric.name().to_owned()));
     columns.push("digest".to_owned());
     columns
 }
@@ -100,7 +97,8 @@ fn run_columns() -> Vec<String> {
 /// The row of one run in `runs.csv`.
 fn run_cells(scenario: &Scenario, record: &RunRecord) -> Vec<String> {
     let mut cells = vec![scenario.name.clone(), scenario.seed.to_string(), record.number.to_string()];
-    cells.extend(summarise(std::slice::from_ref(record)).into_iter().map(value_cell));
+    let estimates = Estimates::of(std::slice::from_ref(record));
+    cells.extend(Metric::ALL.iter().map(|metric| value_cell(estimates.get(*metric))));
     cells.push(record.digest.to_string());
     cells
 }
@@ -113,28 +111,25 @@ fn value_cell(estimate: Option<Estimate>) -> String {
     }
 }
 
-/// The columns of a summary that are written without `--all-columns`.
-const MAIN_COLUMNS: [&str; 11] = [
-    "scenario",
-    "replications",
-    "crashes",
-    "undetected",
-    "detection_s_mean",
-    "detection_s_p99",
-    "false_positives",
-    "false_positives_per_node_day",
-    "false_positives_per_node_day_high",
-    "messages_per_s",
-    "bytes_per_s",
+/// The metrics that are written without `--all-columns`.
+const MAIN_METRICS: [Metric; 8] = [
+    Metric::Crashes,
+    Metric::Undetected,
+    Metric::DetectionMean,
+    Metric::DetectionP99,
+    Metric::FalsePositives,
+    Metric::FalsePositivesPerNodeDay,
+    Metric::MessagesPerSecond,
+    Metric::BytesPerSecond,
 ];
 
 /// Columns that are added if a count is not zero, with this count. The main columns alone would mislead then.
-const CONDITIONAL_COLUMNS: [(&str, &str); 5] = [
-    ("detected_s_mean", "undetected"),
-    ("stuck_down", "stuck_down"),
-    ("leaderless_s", "leaderless_s"),
-    ("two_leaders_s", "two_leaders_s"),
-    ("split_brain_s", "split_brain_s"),
+const CONDITIONAL_COLUMNS: [(Metric, Metric); 5] = [
+    (Metric::DetectedMean, Metric::Undetected),
+    (Metric::StuckDown, Metric::StuckDown),
+    (Metric::Leaderless, Metric::Leaderless),
+    (Metric::TwoLeaders, Metric::TwoLeaders),
+    (Metric::SplitBrain, Metric::SplitBrain),
 ];
 
 /// Chooses the columns of a CSV table of metrics. It must see all rows first, because it omits empty columns.
@@ -148,9 +143,11 @@ impl CsvColumns {
     /// Chooses all of these columns, or only the main metrics and the columns that name a row.
     pub fn new(names: Vec<String>, all_columns: bool) -> CsvColumns {
         let of_summary = Summary::columns();
-        let is_wanted = |name: &String| {
-            all_columns || MAIN_COLUMNS.contains(&name.as_str()) || !of_summary.contains(name)
-        };
+        let upper_limit = format!("{}_high", Metric::FalsePositivesPerNodeDay.name());
+        let main =
+            [&MAIN_METRICS.map(Metric::name)[..], &["scenario", "replications", &upper_limit]].concat();
+        let is_wanted =
+            |name: &String| all_columns || main.contains(&name.as_str()) || !of_summary.contains(name);
         CsvColumns {
             is_wanted: names.iter().map(is_wanted).collect(),
             has_value: vec![false; names.len()],
@@ -175,8 +172,8 @@ impl CsvColumns {
             *has_value |= !cell.is_empty();
         }
         for (column, count) in CONDITIONAL_COLUMNS {
-            if self.position(count).is_some_and(|position| row[position] != "0") {
-                self.include(column);
+            if self.position(count.name()).is_some_and(|position| row[position] != "0") {
+                self.include(column.name());
             }
         }
     }
@@ -208,7 +205,7 @@ pub fn write_runs_csv(
 ) -> io::Result<()> {
     let rows = || records.iter().map(|record| run_cells(scenario, record));
     let mut columns = CsvColumns::new(run_columns(), all_columns);
-    columns.include("wrong_opinions"); // Shows the runs that `hbsim why` can explain.
+    columns.include(Metric::WrongOpinions.name()); // Shows the runs that `hbsim why` can explain.
     rows().for_each(|row| columns.inspect(&row));
     columns.writer(to)?.write_all(rows())
 }

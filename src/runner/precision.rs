@@ -3,8 +3,7 @@
 use std::fmt;
 
 use crate::config::closest_match;
-use crate::metrics;
-use crate::metrics::{Metric, RunRecord, summarise};
+use crate::metrics::{Estimates, Metric, RunRecord};
 
 /// How precise the results of each cell must be.
 ///
@@ -16,7 +15,7 @@ pub struct PrecisionGoal {
     percent: f64,
     /// The metric that must be precise. By default the mean detection time or, without crashes, the number of wrong
     /// opinions.
-    metric: Option<&'static Metric>,
+    metric: Option<Metric>,
     /// The maximum number of runs of a cell.
     max_runs: u32,
 }
@@ -59,9 +58,9 @@ impl PrecisionGoal {
     /// interval relatively small.
     pub fn is_met(&self, records: &[RunRecord]) -> bool {
         let crashes = records.iter().any(|record| !record.outcome.crashes.is_empty());
-        let default = if crashes { "detected_s_mean" } else { "wrong_opinions" };
-        let name = self.metric.map_or(default, |metric| metric.name);
-        let Some(estimate) = metrics::find_estimate(&summarise(records), name) else { return true };
+        let default = if crashes { Metric::DetectedMean } else { Metric::WrongOpinions };
+
+        let Some(estimate) = Estimates::of(records).get(self.metric.unwrap_or(default)) else { return true };
         if estimate.value == 0.0 || estimate.value.is_infinite() {
             return true;
         }
@@ -71,10 +70,10 @@ impl PrecisionGoal {
     }
 }
 
-fn estimated_metric(name: &str) -> Result<&'static Metric, String> {
-    let found = metrics::find_metric(name).filter(|metric| metric.formula.is_estimate());
+fn estimated_metric(name: &str) -> Result<Metric, String> {
+    let found = Metric::from_name(name).filter(|metric| metric.formula().is_estimate());
     found.ok_or_else(|| {
-        let help = match closest_match(name, metrics::metric_names()) {
+        let help = match closest_match(name, Metric::names()) {
             Some(meant) => format!("; did you mean {meant}?"),
             None => "; use a column of summary.csv that has a 95 % interval".to_owned(),
         };
@@ -92,7 +91,7 @@ impl fmt::Display for PrecisionGoal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}%", self.percent)?;
         if let Some(metric) = self.metric {
-            write!(f, " of {}", metric.name)?;
+            write!(f, " of {}", metric.name())?;
         }
         write!(f, ", at most {} runs", self.max_runs)
     }

@@ -6,7 +6,7 @@ use crate::config::{
     FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, closest_match, optional, printable,
     required,
 };
-use crate::metrics;
+use crate::metrics::Metric;
 use crate::units::time::Span;
 
 crate::table! {
@@ -14,7 +14,7 @@ crate::table! {
     #[derive(PartialEq)]
     pub struct Expectation {
         /// The name of a column of summary.csv.
-        pub metric: &'static str = required::<MetricName>("detection_s_p99") => metric.0,
+        pub metric: Metric = required("detection_s_p99"),
         /// The upper limit. A duration is converted to seconds.
         pub below: Option<ExpectationLimit> = optional().such_as("20s"),
         /// The lower limit. A duration is converted to seconds.
@@ -55,33 +55,29 @@ impl Expectation {
             };
             table.report("below", reason, "increase below");
         }
-        let is_duration = metrics::find_metric(self.metric).is_some_and(|metric| metric.is_duration());
+        let is_duration = self.metric.is_duration();
         for (key, limit) in [("below", self.below), ("above", self.above)] {
             if let Some(ExpectationLimit::Duration(_)) = limit
                 && !is_duration
             {
-                let reason = format!("{} is a number, not a duration", self.metric);
+                let reason = format!("{} is a number, not a duration", self.metric.name());
                 table.report(key, reason, format!("write a number: {key} = 3"));
             }
         }
     }
 }
 
-/// The name of a metric.
-#[derive(Serialize)]
-struct MetricName(&'static str);
-
-impl<C> FromValue<C> for MetricName {
+impl<C> FromValue<C> for Metric {
     fn value_type() -> ValueType {
-        ValueType::OneOf(metrics::metric_names().collect())
+        ValueType::OneOf(Metric::names().collect())
     }
 
-    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<MetricName> {
+    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<Metric> {
         let name: String = position.read(value, context)?;
-        if let Some(metric) = metrics::find_metric(&name) {
-            return Some(MetricName(metric.name));
+        if let Some(metric) = Metric::from_name(&name) {
+            return Some(metric);
         }
-        let help = match closest_match(&name, metrics::metric_names()) {
+        let help = match closest_match(&name, Metric::names()) {
             Some(meant) => format!("did you mean \"{meant}\"?"),
             None => "use a column of summary.csv, such as \"detection_s_p99\"".to_owned(),
         };

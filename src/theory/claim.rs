@@ -2,6 +2,7 @@
 
 use super::sum::Sum;
 use crate::metrics::DetectedBy;
+use crate::metrics::Metric;
 
 /// A statement of theory about a scenario.
 #[derive(Clone, Debug, PartialEq)]
@@ -67,7 +68,7 @@ pub enum ValueUnit {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Observable {
     /// A metric of the summary.
-    Metric(&'static str),
+    Metric(Metric),
     /// The shortest detection time of all crashes.
     ShortestDetection(DetectedBy),
     /// The longest detection time of all crashes.

@@ -7,6 +7,7 @@ use super::{leader, swim};
 use crate::engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
 use crate::engine::traits::Latency;
 use crate::metrics::DetectedBy;
+use crate::metrics::Metric;
 use crate::scenario::Scenario;
 use crate::topologies::DetectionModel;
 
@@ -55,8 +56,8 @@ fn maximum_ignores_latency(scenario: &Scenario) -> bool {
 /// The claims about minimum, mean and maximum, still without values.
 pub(super) fn claims_without_values(detected_by: DetectedBy) -> [TheoryClaim; 3] {
     let (who, mean) = match detected_by {
-        DetectedBy::First => ("by the first observer, ", "detection_first_s_mean"),
-        _ => ("", "detection_s_mean"),
+        DetectedBy::First => ("by the first observer, ", Metric::DetectionFirstMean),
+        _ => ("", Metric::DetectionMean),
     };
     [
         ("at the earliest", Observable::ShortestDetection(detected_by)),

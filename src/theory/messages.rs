@@ -2,6 +2,7 @@
 
 use super::claim::{ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit};
 use super::heartbeat_gap::HeartbeatGap;
+use crate::metrics::Metric;
 use crate::scenario::Scenario;
 use crate::topologies::{EventTraffic, Initiator, IntervalMode, TrafficPattern};
 use crate::units::numbers::{format_number, format_seconds};
@@ -9,7 +10,7 @@ use crate::units::numbers::{format_number, format_seconds};
 /// The claim about messages per second. `up_share` is the mean share of members that are up.
 pub(super) fn messages_per_second(scenario: &Scenario, up_share: f64) -> TheoryClaim {
     let claim = TheoryClaim::of(ClaimTopic::Messages, "messages per second", ValueUnit::Number)
-        .measured_by(Observable::Metric("messages_per_s"));
+        .measured_by(Observable::Metric(Metric::MessagesPerSecond));
     let topology = scenario.topology_model();
     let Some(traffic) = topology.traffic else {
         return claim.unknown("the traffic of this topology has not been analysed");

@@ -10,6 +10,7 @@ use crate::detectors::misses::Misses;
 use crate::engine::monitoring::HeartbeatTimestamp;
 use crate::engine::network::BurstLoss;
 use crate::engine::traits::Latency;
+use crate::metrics::Metric;
 use crate::metrics::RunRecord;
 use crate::scenario::Scenario;
 use crate::topologies::DetectionModel;
@@ -39,7 +40,7 @@ pub(super) fn false_positive_claims(scenario: &Scenario, records: &[RunRecord]) 
     let claim = |what: &str, unit, metric| {
         TheoryClaim::of(ClaimTopic::FalsePositives, what, unit).measured_by(Observable::Metric(metric))
     };
-    let all = claim("wrong opinions in these runs", ValueUnit::Number, "wrong_opinions");
+    let all = claim("wrong opinions in these runs", ValueUnit::Number, Metric::WrongOpinions);
     let WrongOpinions { recurrence_s, formula, numbers } = match WrongOpinions::of(scenario) {
         Ok(known) => known,
         Err(why) => return vec![all.unknown(why)],
@@ -56,11 +57,11 @@ pub(super) fn false_positive_claims(scenario: &Scenario, records: &[RunRecord]) 
         runs => (runs, records.iter().map(RunRecord::pair_s).sum::<f64>() / (runs * counted_s)),
     };
     let expected = pairs * counted_s * runs / recurrence_s;
-    let per_node_day = claim("per node and day", ValueUnit::Number, "false_positives_per_node_day");
+    let per_node_day = claim("per node and day", ValueUnit::Number, Metric::FalsePositivesPerNodeDay);
     // Wrong opinions of several observers at once are one false positive, or none without a quorum.
     let exact_or_limit = if observers > 1.0 { PredictedValue::AtMost } else { PredictedValue::Exactly };
     vec![
-        claim("time between wrong opinions", ValueUnit::Seconds, "wrong_opinion_recurrence_s_mean")
+        claim("time between wrong opinions", ValueUnit::Seconds, Metric::WrongOpinionRecurrenceMean)
             .with_value(formula, numbers, PredictedValue::Exactly(recurrence_s)),
         all.with_value(
             "pairs × measured time × runs / time between wrong opinions",

@@ -13,7 +13,8 @@ use super::settings::{Setting, Settings};
 use super::watch::Watch;
 use crate::detectors::rounded_up;
 use crate::engine::traits::MESSAGE_BYTES;
-use crate::metrics::{RunRecord, find_estimate, summarise};
+use crate::metrics::Metric;
+use crate::metrics::{Estimates, RunRecord};
 use crate::runner::RunnerError;
 use crate::scenario::{ParameterRole, Scenario, use_conditions};
 use crate::statistics;
@@ -384,14 +385,14 @@ impl Tuner {
 
     /// A candidate with what its runs show.
     fn with_runs(&mut self, trial: &Trial, records: &[RunRecord]) -> Candidate {
-        let estimates = summarise(records);
-        let measured = |name| find_estimate(&estimates, name).map_or(0.0, |estimate| estimate.value);
+        let estimates = Estimates::of(records);
+        let rates = estimates.value(Metric::BytesPerSecond).zip(estimates.value(Metric::MessagesPerSecond));
         // Gossip may be simulated with fewer members, and so with smaller tables.
         let scenario = &trial.setting.scenario;
         let with_tables = records.first().filter(|_| scenario.topology_model().cost.tables > 0.0);
         let growth = with_tables.map_or(1.0, |run| f64::from(scenario.cluster().nodes()) / run.nodes);
-        self.message_bytes = Some(growth * measured("bytes_per_s") / measured("messages_per_s"))
-            .filter(|bytes| bytes.is_finite());
+        self.message_bytes =
+            rates.map(|(bytes, messages)| growth * bytes / messages).filter(|bytes| bytes.is_finite());
         let mut candidate = self.candidate(trial, &self.disturbances);
         let crashes = records.iter().map(|run| run.outcome.crashes.len()).sum();
         let (time, undetected) = detection::simulated(scenario, records, &self.detection_goal());
@@ -405,7 +406,11 @@ impl Tuner {
                 let name = "faults of the scenario that can only be simulated".to_owned();
                 candidate.causes = vec![FalsePositiveSource { name, share: 1.0 }];
             }
-            let high = if measured("stuck_down") > 0.0 { f64::INFINITY } else { counted.high.max(rate.high) };
+            let high = if estimates.total(Metric::StuckDown) > 0.0 {
+                f64::INFINITY
+            } else {
+                counted.high.max(rate.high)
+            };
             *rate = Bounds { low: counted.low, value: counted.value.max(rate.value), high };
         }
         candidate

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use hbsim::Simulation;
 use hbsim::config::Document;
+use hbsim::metrics::Metric;
 use hbsim::output::Summary;
 use hbsim::scenario::Scenario;
 
@@ -25,25 +26,25 @@ fn simulate(settings: &[&str]) -> Summary {
     Simulation::new(&Scenario::read(&document, Path::new("")).unwrap_or_else(|error| panic!("{error}"))).run()
 }
 
-fn value(summary: &Summary, metric: &str) -> f64 {
-    summary.estimate(metric).unwrap_or_else(|| panic!("there is no {metric}")).value
+fn value(summary: &Summary, metric: Metric) -> f64 {
+    summary.estimate(metric).unwrap_or_else(|| panic!("there is no {metric:?}")).value
 }
 
 #[track_caller]
-fn assert_values(settings: &[&str], expected: &[(&str, f64)]) {
+fn assert_values(settings: &[&str], expected: &[(Metric, f64)]) {
     let summary = simulate(settings);
     for (metric, expected) in expected {
-        let found = value(&summary, metric);
+        let found = value(&summary, *metric);
         assert!(
             found == *expected || (found - expected).abs() < 1e-6,
-            "{settings:?}: {metric} is {found}, not {expected}"
+            "{settings:?}: {metric:?} is {found}, not {expected}"
         );
     }
 }
 
 #[track_caller]
-fn assert_goal_missed(settings: &[&str], metric: &str, reason: &str) {
-    let text = format!("{SCENARIO}expect = [{{ metric = '{metric}', below = 1e6 }}]");
+fn assert_goal_missed(settings: &[&str], metric: Metric, reason: &str) {
+    let text = format!("{SCENARIO}expect = [{{ metric = '{}', below = 1e6 }}]", metric.name());
     let mut arguments = vec!["run", "-"];
     arguments.extend(settings.iter().flat_map(|setting| ["--set", setting]));
     let output = hbsim_with_input(&text, &arguments);
@@ -89,9 +90,9 @@ fn the_time_to_detect_a_crash_again_is_undetected_downtime() {
     assert_values(
         &[&format!("faults=[{EARLY_CRASH},{{kind='crash',nodes='m0',at='8m',for='5s'}}]")],
         &[
-            ("detection_s_mean", 2.501),
-            ("detection_all_s_mean", 2.501),
-            ("undetected_downtime_s", 2.0 * (2.501 + 3.0)),
+            (Metric::DetectionMean, 2.501),
+            (Metric::DetectionAllMean, 2.501),
+            (Metric::UndetectedDowntime, 2.0 * (2.501 + 3.0)),
         ],
     );
 }
@@ -105,9 +106,9 @@ fn an_undetected_crash_has_an_infinite_detection_time() {
         let faults = format!("faults=[{EARLY_CRASH},{undetected}]");
         assert_values(
             &[&faults],
-            &[("undetected", 2.0), ("detection_s_p50", 2.501), ("detected_s_mean", 2.501)],
+            &[(Metric::Undetected, 2.0), (Metric::DetectionP50, 2.501), (Metric::DetectedMean, 2.501)],
         );
-        for metric in ["detection_s_mean", "detection_s_p99"] {
+        for metric in [Metric::DetectionMean, Metric::DetectionP99] {
             assert_values(&[&faults], &[(metric, f64::INFINITY)]);
             assert_goal_missed(&[&faults], metric, "never detected 2 of 4 crashes");
         }
@@ -118,7 +119,7 @@ fn an_undetected_crash_has_an_infinite_detection_time() {
 fn a_crash_just_before_the_end_of_the_run_is_not_undetected() {
     assert_values(
         &[&format!("faults=[{EARLY_CRASH},{{kind='crash',nodes='n1',at='599s'}}]")],
-        &[("pending", 2.0), ("undetected", 0.0), ("detection_s_max", 2.501)],
+        &[(Metric::Pending, 2.0), (Metric::Undetected, 0.0), (Metric::DetectionMax, 2.501)],
     );
 }
 
@@ -127,7 +128,7 @@ fn simultaneous_crashes_do_not_give_a_limit_for_the_p99() {
     let crashes = "faults=[{kind='crash',nodes='all',at={between=['10s','20s']}}]";
     assert_goal_missed(
         &[crashes, "replications=40"],
-        "detection_s_p99",
+        Metric::DetectionP99,
         "crashes of the same run count less",
     );
 }
@@ -136,8 +137,10 @@ fn simultaneous_crashes_do_not_give_a_limit_for_the_p99() {
 fn nodes_that_are_always_marked_down_meet_no_goal_about_false_positives() {
     for warmup in ["warmup=0s", "warmup=1m"] {
         let settings = ["network.loss=1.0", warmup];
-        assert_values(&settings, &[("false_positives", 20.0), ("stuck_down", 20.0)]);
-        for metric in ["false_positives", "false_positives_per_node_day", "wrong_opinions_per_pair_day"] {
+        assert_values(&settings, &[(Metric::FalsePositives, 20.0), (Metric::StuckDown, 20.0)]);
+        for metric in
+            [Metric::FalsePositives, Metric::FalsePositivesPerNodeDay, Metric::WrongOpinionsPerPairDay]
+        {
             assert_goal_missed(&settings, metric, "marked down most of the time");
         }
     }
@@ -147,10 +150,10 @@ fn nodes_that_are_always_marked_down_meet_no_goal_about_false_positives() {
 fn a_fault_that_happens_once_has_a_count_but_no_rate() {
     let once = "faults=[{kind='partition',isolate='n0',at='1m',for='30s'}]";
     for duration in ["duration=5m", "duration=20m"] {
-        assert_values(&[once, duration], &[("false_positives_per_run", 1.0), ("stuck_down", 0.0)]);
-        assert_values(&[once, duration, "faults.0.every=5m"], &[("false_positives_per_node_day", 28.8)]);
+        assert_values(&[once, duration], &[(Metric::FalsePositivesPerRun, 1.0), (Metric::StuckDown, 0.0)]);
+        assert_values(&[once, duration, "faults.0.every=5m"], &[(Metric::FalsePositivesPerNodeDay, 28.8)]);
     }
-    assert_goal_missed(&[once], "false_positives_per_node_day", "has no rate");
+    assert_goal_missed(&[once], Metric::FalsePositivesPerNodeDay, "has no rate");
 }
 
 /// Two losses in a row cause a false positive: 0.9 × 0.1² × 86,400 times a day.
@@ -158,7 +161,7 @@ fn a_fault_that_happens_once_has_a_count_but_no_rate() {
 fn time_without_an_observer_does_not_lower_the_rate_of_false_positives() {
     let crash = "faults=[{kind='crash',nodes='m0',at='2m'}]";
     let summary = simulate(&[crash, "network.loss=0.1", "detector.timeout=2.5s", "replications=100"]);
-    let rate = value(&summary, "false_positives_per_node_day");
+    let rate = value(&summary, Metric::FalsePositivesPerNodeDay);
     assert!((rate - 777.6).abs() < 80.0, "{rate}");
 }
 
@@ -175,7 +178,7 @@ fn with_a_quorum_only_its_verdicts_are_false_positives() {
                 &format!("faults=[{{kind='partition',groups={groups},at='1m',for='1m'}}]"),
                 "replications=1",
             ],
-            &[("false_positives", false_positives), ("wrong_opinions", wrong_opinions)],
+            &[(Metric::FalsePositives, false_positives), (Metric::WrongOpinions, wrong_opinions)],
         );
     }
 }

@@ -7,6 +7,7 @@ use std::path::Path;
 
 use hbsim::Simulation;
 use hbsim::config::Document;
+use hbsim::metrics::Metric;
 use hbsim::scenario::{Scenario, built_in, use_conditions_file};
 use hbsim::tuning::Bounds;
 use hbsim::units::numbers::{round_to_two_digits, short_number};
@@ -22,7 +23,7 @@ fn number(value: &Value) -> f64 {
 }
 
 /// Simulates a system in conditions with changes, and returns a metric.
-fn simulate(system: &str, conditions: &str, changes: &[String], metric: &str) -> Bounds {
+fn simulate(system: &str, conditions: &str, changes: &[String], metric: Metric) -> Bounds {
     let mut document = Document::parse(system, built_in::find(system).expect("a system").text).expect("TOML");
     use_conditions_file(&mut document, "conditions", conditions).expect("TOML");
     changes.iter().for_each(|change| document.set(change).expect("a valid change"));
@@ -34,7 +35,7 @@ fn simulate(system: &str, conditions: &str, changes: &[String], metric: &str) ->
 fn false_positives(system: &str, conditions: &str, changes: &[String], seconds: f64) -> Bounds {
     let run = ["faults=[]", "replications=10", "warmup=300s", &format!("duration={:.0}s", seconds + 300.0)]
         .map(str::to_owned);
-    simulate(system, conditions, &[changes, &run].concat(), "false_positives")
+    simulate(system, conditions, &[changes, &run].concat(), Metric::FalsePositives)
 }
 
 /// Here false positives are frequent enough to count, also those by coincidences.
@@ -130,7 +131,7 @@ fn check(system: &str, nodes: u32, conditions: &str, (detect, per_month): (f64, 
         format!("duration={:.0}s", start - 1.0 + 50.0 * every),
         "replications=10".to_owned(),
     ]);
-    let detection = simulate(system, file, &changes, "detection_s_p99");
+    let detection = simulate(system, file, &changes, Metric::DetectionP99);
 
     let calculated = (number(&recommendation["false_positives"]["value"]) * 100.0).round() / 100.0;
     let [calculated, value, low, high] =

@@ -33,14 +33,14 @@ fn run(detection: &[u64], wrong_opinions: u64, sent: u64, wrong_s: u128) -> RunR
 
 fn all(reference: &[RunRecord], other: &[RunRecord], are_paired: bool) -> Vec<MetricDifference> {
     let [first, second] =
-        [reference, other].map(|records| (summarise(records), RunContributions::of(records)));
+        [reference, other].map(|records| (Estimates::of(records), RunContributions::of(records)));
     let [first, second] =
         [&first, &second].map(|(estimates, parts)| ScenarioMetrics { estimates, contributions: parts });
     metric_differences(first, second, are_paired)
 }
 
 fn one(all: &[MetricDifference], name: &str) -> MetricDifference {
-    *all.iter().find(|difference| difference.metric.name == name).expect("the metric exists")
+    *all.iter().find(|difference| difference.metric.name() == name).expect("the metric exists")
 }
 
 fn ends(gap: Option<ComparisonEstimate>) -> Option<(f64, f64)> {
@@ -59,7 +59,7 @@ fn differences_and_ratios_agree_with_the_values() {
         for MetricDifference { metric, value, reference, difference, ratio, .. } in
             all(&reference, &other, are_paired)
         {
-            let name = metric.name;
+            let name = metric.name();
             let (Some(value), Some(reference)) = (value, reference) else { continue };
             if let Some(gap) = difference {
                 let apart = gap.estimate.value - (value - reference);

@@ -1,6 +1,7 @@
 //! Tables with a row for each alternative.
 
 use super::{Alternative, Alternatives, BYTES, Criterion, DETECTION, MESSAGES, PER_RUN, evenly_spaced};
+use crate::metrics::Metric;
 use crate::output::charts::{format_estimate, is_bound, value_or_limit, with_margin};
 use crate::output::setup::few_runs_note;
 use crate::report::{Block, ReportTable, Section};
@@ -22,7 +23,7 @@ impl Alternatives<'_> {
             let why = if shows_best { ": no other was both faster and less often wrong" } else { "" };
             notes.push(format!("{} of {} {}s are shown{why}.", shown.len(), self.all.len(), self.noun));
         }
-        if shown.iter().any(|index| self.all[*index].metrics.value("false_positives") == 0.0) {
+        if shown.iter().any(|index| self.all[*index].metrics.value(Metric::FalsePositives) == Some(0.0)) {
             notes.push("< is the upper limit (95 %) where no false positive was seen.".to_owned());
         }
         let mut blocks = vec![Block::Table(self.main_table(&shown)), Block::Note(notes.join(" "))];
@@ -38,11 +39,13 @@ impl Alternatives<'_> {
             &shown,
             &["#crashes\ndetected", "#mean detection time\n(95 % interval)", "#by all\nobservers"],
             |one| {
-                let (detected, undetected) = (one.metrics.value("detected"), one.metrics.value("undetected"));
+                let crashes = one.metrics.value(Metric::Detected).zip(one.metrics.value(Metric::Undetected));
                 vec![
-                    format!("{}/{}", format_number(detected), format_number(detected + undetected)),
+                    crashes.map_or("-".to_owned(), |(detected, undetected)| {
+                        format!("{}/{}", format_number(detected), format_number(detected + undetected))
+                    }),
                     one.cell(DETECTION.metric, |mean| format_estimate(mean, short_duration)),
-                    one.cell("detection_all_s_mean", |mean| short_duration(mean.value)),
+                    one.cell(Metric::DetectionAllMean, |mean| short_duration(mean.value)),
                 ]
             },
         );
@@ -57,7 +60,7 @@ impl Alternatives<'_> {
                     }
                 }),
                 one.calculated.map_or("-".to_owned(), short_number),
-                one.cell("false_downtime_s", |total| {
+                one.cell(Metric::FalseDowntime, |total| {
                     short_duration(total.value / f64::from(one.metrics.replications))
                 }),
             ]
@@ -80,13 +83,15 @@ impl Alternatives<'_> {
             shown,
             &["#detection\ntime, mean", "#p99", &heading(criterion), "#messages\nper s", "#bytes"],
             |one| {
-                let undetected = one.metrics.value("undetected");
+                let undetected = one.metrics.value(Metric::Undetected);
                 vec![
                     match undetected {
-                        0.0 => one.cell(DETECTION.metric, |mean| with_margin(mean, short_duration)),
-                        count => format!("{} undetected", format_number(count)),
+                        None | Some(0.0) => {
+                            one.cell(DETECTION.metric, |mean| with_margin(mean, short_duration))
+                        }
+                        Some(count) => format!("{} undetected", format_number(count)),
                     },
-                    one.cell("detection_s_p99", |p99| short_duration(p99.value)),
+                    one.cell(Metric::DetectionP99, |p99| short_duration(p99.value)),
                     one.false_positives(criterion, |rate| value_or_limit(rate, short_number)),
                     one.cell(MESSAGES.metric, |rate| (MESSAGES.format)(rate.value)),
                     one.cell(BYTES.metric, |rate| (BYTES.format)(rate.value)),
@@ -123,7 +128,7 @@ fn heading(criterion: Criterion) -> String {
 }
 
 impl Alternative {
-    fn cell(&self, metric: &str, format: impl Fn(Estimate) -> String) -> String {
+    fn cell(&self, metric: Metric, format: impl Fn(Estimate) -> String) -> String {
         self.metrics.estimate(metric).map_or("-".to_owned(), format)
     }
 

@@ -2,6 +2,7 @@
 
 use super::ComparedScenario;
 use crate::engine::digest::Digest;
+use crate::metrics::Metric;
 use crate::metrics::MetricDifference;
 use crate::output::alternatives::{Alternative, Alternatives, BYTES, DETECTION, MESSAGES, MainMetrics};
 use crate::report::{Block, Report, Section};
@@ -23,11 +24,11 @@ pub fn comparison_report(compared: &[ComparedScenario], command: String) -> Repo
             calculated: None,
         }
     });
-    let pairs_differ = |[one, other]: [usize; 2], metric: &str| {
+    let pairs_differ = |[one, other]: [usize; 2], metric: Metric| {
         compared[one]
             .differences(&compared[other])
             .iter()
-            .any(|found| found.metric.name == metric && is_measurable(found))
+            .any(|found| found.metric == metric && is_measurable(found))
     };
     let scenarios = Alternatives {
         noun: "scenario",
@@ -86,17 +87,16 @@ fn is_measurable(found: &MetricDifference) -> bool {
 
 /// The differences in the main metrics.
 pub(super) fn difference_facts(differences: &[MetricDifference]) -> Vec<(String, String)> {
-    let find = |name: &str| {
-        differences
-            .iter()
-            .find(|found| found.metric.name == name && found.value.and(found.reference).is_some())
+    let find = |metric: Metric| {
+        differences.iter().find(|found| found.metric == metric && found.value.and(found.reference).is_some())
     };
     let values = |found: &MetricDifference| (found.value, found.reference);
-    let mean = find("detection_s_mean");
-    let by_all = find("detection_all_s_mean").filter(|all| mean.map(values) != Some(values(all)));
-    let false_positives = find("false_positives_per_node_day").or_else(|| find("false_positives_per_run"));
-    let downtime = find("false_downtime_s").filter(|found| values(found) != (Some(0.0), Some(0.0)));
-    let is_rate = find("false_positives_per_node_day").is_some();
+    let mean = find(Metric::DetectionMean);
+    let by_all = find(Metric::DetectionAllMean).filter(|all| mean.map(values) != Some(values(all)));
+    let false_positives =
+        find(Metric::FalsePositivesPerNodeDay).or_else(|| find(Metric::FalsePositivesPerRun));
+    let downtime = find(Metric::FalseDowntime).filter(|found| values(found) != (Some(0.0), Some(0.0)));
+    let is_rate = find(Metric::FalsePositivesPerNodeDay).is_some();
     let facts = [
         ("detection time", mean.and_then(time_text)),
         ("by all observers", by_all.and_then(time_text)),

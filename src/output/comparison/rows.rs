@@ -50,7 +50,7 @@ fn cells(
     let mut cells = vec![
         other.summary.name.clone(),
         reference.summary.name.clone(),
-        difference.metric.name.to_owned(),
+        difference.metric.name().to_owned(),
         value(difference.value),
         value(difference.reference),
     ];

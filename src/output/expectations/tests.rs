@@ -8,7 +8,7 @@ use crate::engine::digest::Digest;
 use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::run_outcome::{Cause, CrashRecord, Outcome};
 use crate::engine::receive_queue::WaitTimes;
-use crate::metrics::{PossibleEvents, RunRecord, summarise};
+use crate::metrics::{Estimates, PossibleEvents, RunRecord};
 use crate::scenario::Scenario;
 use crate::units::time::{Span, Time};
 
@@ -83,7 +83,7 @@ fn check(metric: &str, bound: &str, records: &[RunRecord]) -> ExpectationResult 
         name: "expectation".to_owned(),
         seed: 1,
         replications: records.len() as u32,
-        estimates: summarise(records),
+        estimates: Estimates::of(records),
         calculated: None,
         digest: Digest::default(),
     };

@@ -4,6 +4,7 @@ use super::{RunReport, WRONG_OPINION_CAUSES};
 use crate::engine::rng::RandomStreams;
 use crate::engine::traits::FaultEvent;
 use crate::faults::{FaultConfig, plan_all};
+use crate::metrics::Metric;
 use crate::metrics::RunRecord;
 use crate::theory::Prediction;
 use crate::units::numbers::{counted, format_number, how_often, percent, short_duration, short_number};
@@ -37,18 +38,18 @@ impl RunReport<'_> {
     /// The question follows from the topology, the faults, and what went wrong most often.
     pub(super) fn question(&self) -> Question {
         let properties = self.scenario.topology_properties();
-        let false_positives = self.value("false_positives");
+        let false_positives = self.total(Metric::FalsePositives);
         let only_partitions_matter =
-            false_positives == 0.0 || self.main_cause().is_some_and(|(cause, _)| cause == "partitions");
+            false_positives == 0.0 || self.share_of_cause(Metric::WrongOpinionsPartition) > 0.5;
         let spreads = properties.relays_heartbeats
             || (properties.relays_opinions && self.scenario.cluster().globals == 0);
         if properties.elects_leader {
             Question::Leader
         } else if self.has_only_partitions() && only_partitions_matter {
             Question::Partition
-        } else if self.value("undetected") > false_positives {
+        } else if self.total(Metric::Undetected) > false_positives {
             Question::Undetected
-        } else if 10.0 * false_positives >= self.value("crashes") {
+        } else if 10.0 * false_positives >= self.total(Metric::Crashes) {
             Question::FalsePositives
         } else if spreads && self.spread_sentence().is_some() {
             Question::Spread
@@ -62,7 +63,7 @@ impl RunReport<'_> {
         let sentences = match question {
             Question::Leader
                 if !self.has_only_partitions()
-                    && self.value("unnecessary_elections") > 0.5 * self.value("elections") =>
+                    && self.total(Metric::UnnecessaryElections) > 0.5 * self.total(Metric::Elections) =>
             {
                 vec![self.elections_sentence(), self.two_leaders_sentence(), detection]
             }
@@ -76,7 +77,7 @@ impl RunReport<'_> {
     }
 
     fn stuck_sentence(&self) -> Option<String> {
-        let nodes = match self.value("stuck_down") / self.runs() {
+        let nodes = match self.total(Metric::StuckDown) / self.runs() {
             0.0 => return None,
             1.0 => "One living node stays".to_owned(),
             nodes => format!("{} living nodes per run stay", short_number(nodes)),
@@ -85,16 +86,18 @@ impl RunReport<'_> {
     }
 
     fn detection_sentence(&self) -> Option<String> {
-        let (detected, undetected) = (self.value("detected"), self.value("undetected"));
+        let (detected, undetected) = (self.total(Metric::Detected), self.total(Metric::Undetected));
+        if detected == 0.0 {
+            return (undetected > 0.0)
+                .then(|| format!("No crash is detected (0 of {}).", format_number(undetected)));
+        }
         let crashes = counted(detected + undetected, "crash");
-        let longest = self.value("detected_s_max");
-        let (mean, max) = (short_duration(self.value("detected_s_mean")), short_duration(longest));
+        let longest = self.value(Metric::DetectedMax)?;
+        let (mean, max) = (short_duration(self.value(Metric::DetectedMean)?), short_duration(longest));
         // The longest time that was seen is a limit only if theory confirms it.
         let limit = Prediction::of(self.scenario).latest.number();
         let limit = limit.filter(|limit| (longest..=1.05 * longest).contains(limit));
         Some(match (detected, undetected, limit) {
-            (0.0, 0.0, _) => return None,
-            (0.0, ..) => format!("No crash is detected (0 of {}).", format_number(undetected)),
             (1.0, 0.0, _) => format!("The only crash is detected after {mean}."),
             (_, 0.0, _) if mean == max => format!("A crash is detected after {mean}."),
             (_, 0.0, Some(limit)) => {
@@ -108,23 +111,29 @@ impl RunReport<'_> {
                 "{} of {crashes} {} never detected{}. The others are detected after {mean} on average.",
                 format_number(undetected),
                 if undetected == 1.0 { "is" } else { "are" },
-                if self.value("missed") == undetected { ", because the node restarts first" } else { "" },
+                if self.total(Metric::Missed) == undetected {
+                    ", because the node restarts first"
+                } else {
+                    ""
+                },
             ),
         })
     }
 
     /// When the first and the last node know of a crash, if these times differ.
     fn spread_sentence(&self) -> Option<String> {
-        let [first, all] = ["detection_first_s_mean", "detection_all_s_mean"].map(|name| self.value(name));
+        let [first, all] =
+            [Metric::DetectionFirstMean, Metric::DetectionAllMean].map(|metric| self.value(metric));
+        let (first, all) = (first?, all?);
         let start = format!("The first node detects a crash after {} on average", short_duration(first));
-        (self.value("undetected") == 0.0 && first < all).then(|| match all.is_finite() {
+        (self.total(Metric::Undetected) == 0.0 && first < all).then(|| match all.is_finite() {
             true => format!("{start}, the last one {} later.", short_duration(all - first)),
             false => format!("{start}. Some crashes never become known to all nodes."),
         })
     }
 
     fn false_positive_sentence(&self) -> String {
-        let count = self.value("false_positives");
+        let count = self.total(Metric::FalsePositives);
         if count == 0.0 {
             // The rare faults of real conditions may not have occurred in so short a time.
             return match self.scenario.conditions {
@@ -139,7 +148,7 @@ impl RunReport<'_> {
             Some((cause, _)) => format!(", mostly because of {cause}"),
             None => ", for several reasons".to_owned(),
         };
-        match (self.false_positive_rate(), self.value("false_positives_per_run")) {
+        match (self.false_positive_rate(), count / self.runs()) {
             // A few events say little about a rate.
             (Some(_), _) if count < 10.0 => {
                 format!("{} occurred in {}{cause}.", counted(count, "false positive"), self.node_days())
@@ -154,29 +163,34 @@ impl RunReport<'_> {
         }
     }
 
-    /// The cause of more than half of the wrong opinions, and its share. Reports of others only pass them on.
+    /// The cause of more than half of the wrong opinions, and its share.
     fn main_cause(&self) -> Option<(&'static str, f64)> {
-        let all = self.value("wrong_opinions") - self.value("wrong_opinions_relay");
         let mut shares =
-            WRONG_OPINION_CAUSES[1..].iter().map(|(cause, name)| (*cause, self.value(name) / all));
+            WRONG_OPINION_CAUSES[1..].iter().map(|(cause, count)| (*cause, self.share_of_cause(*count)));
         shares.find(|(_, share)| *share > 0.5)
     }
 
+    /// The share of the wrong opinions that a metric counts. Reports of others only pass them on.
+    fn share_of_cause(&self, count: Metric) -> f64 {
+        self.total(count) / (self.total(Metric::WrongOpinions) - self.total(Metric::WrongOpinionsRelay))
+    }
+
     fn partition_sentence(&self) -> String {
-        if self.value("wrong_opinions") == 0.0 {
+        if self.total(Metric::WrongOpinions) == 0.0 {
             return "No observer considers a node dead during a partition.".to_owned();
         }
-        if self.value("false_positives") == 0.0 {
+        if self.total(Metric::FalsePositives) == 0.0 {
             return "Individual observers consider living nodes dead, but the cluster does not act."
                 .to_owned();
         }
         // When a partition ends, two nodes can mark each other down for a moment even with a quorum.
-        let is_split =
-            self.value("split_brain_s") > 0.1 * self.value("wrong_opinion_s_mean") * self.planned_faults();
+        let brief =
+            self.value(Metric::WrongOpinionMean).map_or(0.0, |mean| 0.1 * mean * self.planned_faults());
+        let is_split = self.total(Metric::SplitBrain) > brief;
         match is_split {
             true => format!(
                 "The two sides mark each other down for {}: a split brain.",
-                self.time_per_fault("split_brain_s")
+                self.time_per_fault(Metric::SplitBrain)
             ),
             false => {
                 "One side of the partition marks the other down, with no lasting split brain.".to_owned()
@@ -185,46 +199,53 @@ impl RunReport<'_> {
     }
 
     fn two_leaders_sentence(&self) -> Option<String> {
-        match self.value("two_leaders_s") {
+        match self.total(Metric::TwoLeaders) {
             0.0 => self.has_only_partitions().then(|| "There are never two leaders.".to_owned()),
-            _ => Some(format!("Two nodes lead at once for {}.", self.time_per_fault("two_leaders_s"))),
+            _ => Some(format!("Two nodes lead at once for {}.", self.time_per_fault(Metric::TwoLeaders))),
         }
     }
 
     fn elections_sentence(&self) -> Option<String> {
-        let leaderless = match self.value("leaderless_s") {
+        let leaderless = match self.total(Metric::Leaderless) {
             // An isolated leader still counts as a leader, although the others cannot reach it.
             0.0 if self.has_only_partitions() => return None,
             0.0 => "The cluster always has a leader.".to_owned(),
-            _ if self.time_per_fault("leaderless_s")
-                == format!("{} per crash", short_duration(self.value("detection_s_mean"))) =>
-            {
-                "Until then, the cluster has no leader.".to_owned()
-            }
-            _ => format!("The cluster has no leader for {}.", self.time_per_fault("leaderless_s")),
+            _ if self.is_leaderless_until_detection() => "Until then, the cluster has no leader.".to_owned(),
+            _ => format!("The cluster has no leader for {}.", self.time_per_fault(Metric::Leaderless)),
         };
-        Some(match self.value("unnecessary_elections") {
+        Some(match self.total(Metric::UnnecessaryElections) {
             _ if self.has_only_partitions() => leaderless,
             0.0 => format!("{leaderless} No election is unnecessary."),
             count => format!(
                 "{} of the elections start although the leader is alive. {leaderless}",
-                percent(count / self.value("elections"))
+                percent(count / self.total(Metric::Elections))
             ),
         })
     }
 
+    /// Whether the cluster has no leader only until a crash is detected, within the three digits that are shown.
+    fn is_leaderless_until_detection(&self) -> bool {
+        let per_crash = self.total(Metric::Leaderless) / self.total(Metric::Crashes);
+        let is_same = |detection: f64| (per_crash - detection).abs() <= 0.001 * per_crash;
+        self.only_crashes_matter() && self.value(Metric::DetectionMean).is_some_and(is_same)
+    }
+
+    fn only_crashes_matter(&self) -> bool {
+        self.total(Metric::Crashes) > 0.0 && self.total(Metric::WrongOpinions) == 0.0
+    }
+
     /// A total time per partition or crash if nothing else can cause it, and otherwise as a share of all time.
-    pub(super) fn time_per_fault(&self, name: &str) -> String {
-        let (total, crashes) = (self.value(name), self.value("crashes"));
+    pub(super) fn time_per_fault(&self, metric: Metric) -> String {
+        let (total, crashes) = (self.total(metric), self.total(Metric::Crashes));
         if self.has_only_partitions()
             && self.planned_faults() > 0.0
             && !self.scenario.network.can_lose_messages()
         {
             format!("{} per partition", short_duration(total / self.planned_faults()))
-        } else if crashes > 0.0 && self.value("wrong_opinions") == 0.0 {
+        } else if self.only_crashes_matter() {
             format!("{} per crash", short_duration(total / crashes))
         } else {
-            format!("{} of the time", percent(total / self.total(|run| run.counted_s)))
+            format!("{} of the time", percent(total / self.sum_over_runs(|run| run.counted_s)))
         }
     }
 
@@ -238,7 +259,7 @@ impl RunReport<'_> {
     fn planned_faults(&self) -> f64 {
         let scenario = self.scenario;
         let counted = Time::ZERO + scenario.warmup..Time::ZERO + scenario.duration;
-        self.total(|run: &RunRecord| {
+        self.sum_over_runs(|run: &RunRecord| {
             let streams = RandomStreams::new(scenario.seed, run.number.into());
             let events = plan_all(&scenario.faults, &scenario.cluster(), counted.end, streams);
             events

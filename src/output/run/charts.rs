@@ -2,6 +2,7 @@
 
 use super::distribution::{confidence_band, cumulative_steps, histogram};
 use super::{RunReport, WRONG_OPINION_CAUSES};
+use crate::metrics::Metric;
 use crate::metrics::{CrashDuration, DetectedBy};
 use crate::output::charts::{differ, number_axis, round_for_chart, share_axis, time_axis};
 use crate::report::chart::{Chart, Curve, Drawing, StackedBar};
@@ -20,6 +21,7 @@ impl RunReport<'_> {
     pub(super) fn detection_histogram(&self) -> Option<Chart> {
         let times = self.detection_times(DetectedBy::Authority);
         let (min, max) = (*times.first()?, *times.last()?);
+        let median = self.value(Metric::DetectionP50)?;
         (max.is_finite() && differ(min, max)).then(|| Chart {
             title: format!(
                 "All {} were detected after {} to {}",
@@ -27,10 +29,7 @@ impl RunReport<'_> {
                 short_duration(min),
                 short_duration(max)
             ),
-            summary: format!(
-                "Half of them were detected within {}.",
-                short_duration(self.value("detection_s_p50"))
-            ),
+            summary: format!("Half of them were detected within {}.", short_duration(median)),
             drawing: Drawing::StackedBars {
                 x: time_axis("detection time"),
                 y: number_axis("crashes"),
@@ -53,20 +52,26 @@ impl RunReport<'_> {
             let points = cumulative_steps(&times);
             if !points.is_empty() && curves.iter().all(|other| other.points != points) {
                 let samples = PooledSamples::new(CrashDuration::Detection(observers).samples(self.records));
-                let band =
-                    if self.value("undetected") == 0.0 { confidence_band(&samples) } else { Vec::new() };
+                let band = if self.total(Metric::Undetected) == 0.0 {
+                    confidence_band(&samples)
+                } else {
+                    Vec::new()
+                };
                 curves.push(Curve { name: name.to_owned(), stepped: true, points, band, ..Curve::default() });
             }
         }
-        let (detected, undetected) = (self.value("detected"), self.value("undetected"));
-        let time = |name| short_duration(self.value(name));
+        let (detected, undetected) = (self.total(Metric::Detected), self.total(Metric::Undetected));
+        let time = |metric| self.value(metric).map(short_duration);
         let title = if detected > 0.0 && undetected > 0.0 {
             let share = percent(detected / (detected + undetected));
-            format!("{share} of the crashes are detected within {}, the others never", time("detected_s_max"))
+            format!(
+                "{share} of the crashes are detected within {}, the others never",
+                time(Metric::DetectedMax)?
+            )
         } else if curves.len() > 1
-            && differ(self.value("detection_first_s_p50"), self.value("detection_all_s_p50"))
+            && differ(self.value(Metric::DetectionFirstP50)?, self.value(Metric::DetectionAllP50)?)
         {
-            let (first, all) = (time("detection_first_s_p50"), time("detection_all_s_p50"));
+            let (first, all) = (time(Metric::DetectionFirstP50)?, time(Metric::DetectionAllP50)?);
             format!("Median time until a crash is known: {first} to one observer, {all} to all")
         } else {
             return None;
@@ -84,8 +89,8 @@ impl RunReport<'_> {
     pub(super) fn wrong_opinions_over_time(&self) -> Option<Chart> {
         let data = self.chart_data;
         // Only the first wrong opinions of a run have a time. They alone would suggest that there are no later ones.
-        let all =
-            Some(data.wrong_opinion_count() as f64).filter(|count| *count == self.value("wrong_opinions"))?;
+        let all = Some(data.wrong_opinion_count() as f64)
+            .filter(|count| *count == self.total(Metric::WrongOpinions))?;
         let occurs = |cause: &usize| data.wrong_opinions.iter().any(|bin| bin[*cause] > 0);
         let causes: Vec<usize> = (0..WRONG_OPINION_CAUSES.len()).filter(occurs).collect();
         let bar = |(bin, [from, until]): (usize, [f64; 2])| StackedBar {

@@ -2,6 +2,7 @@
 
 use super::RunReport;
 use crate::engine::outcome::FLAP_WITHIN;
+use crate::metrics::Metric;
 use crate::output::charts::{format_estimate, upper_bound, with_margin};
 use crate::output::setup::conditions_text;
 use crate::theory::{PredictedValue, Prediction};
@@ -12,51 +13,51 @@ use crate::units::numbers::{
 impl RunReport<'_> {
     /// The figures that apply to this scenario, with their names.
     pub(super) fn facts(&self) -> Vec<(String, String)> {
-        let if_any = |name: &str, text: &dyn Fn(f64) -> String| {
-            Some(self.value(name)).filter(|value| *value > 0.0).map(text)
+        let if_any = |metric: Metric, text: &dyn Fn(f64) -> String| {
+            Some(self.total(metric)).filter(|value| *value > 0.0).map(text)
         };
         let per_run = |total: f64| short_number(total / self.runs());
         let scenario = self.scenario;
         let duration = short_duration(scenario.duration.seconds());
-        let reason = if self.value("false_positives") == 0.0 && self.value("crashes") > 0.0 {
+        let reason = if self.total(Metric::FalsePositives) == 0.0 && self.total(Metric::Crashes) > 0.0 {
             ", until restarted nodes are marked up"
         } else {
             ""
         };
         let facts = [
             ("detection time", Some(self.detection_fact())),
-            ("undetected", if_any("undetected", &|count| self.undetected_fact(count))),
+            ("undetected", if_any(Metric::Undetected, &|count| self.undetected_fact(count))),
             ("false positives", Some(self.false_positive_fact())),
             ("calculated", self.calculated_fact()),
             (
                 "false downtime",
-                if_any("false_downtime_s", &|total| {
+                if_any(Metric::FalseDowntime, &|total| {
                     format!("{} node-seconds per run{reason}", per_run(total))
                 }),
             ),
             (
                 "split brain",
-                if_any("split_brain_s", &|_| self.time_per_fault("split_brain_s"))
+                if_any(Metric::SplitBrain, &|_| self.time_per_fault(Metric::SplitBrain))
                     .filter(|_| !scenario.topology_properties().elects_leader),
             ),
-            ("elections", if_any("elections", &|total| format!("{} per run", per_run(total)))),
+            ("elections", if_any(Metric::Elections, &|total| format!("{} per run", per_run(total)))),
             (
                 "unmonitored",
-                if_any("unmonitored_s", &|total| {
+                if_any(Metric::Unmonitored, &|total| {
                     format!("{} node-seconds per run without an observer", per_run(total))
                 }),
             ),
             ("flaps", self.flaps_fact()),
             (
                 "overload",
-                if_any("messages_dropped", &|total| {
+                if_any(Metric::MessagesDropped, &|total| {
                     format!(
                         "full queues drop {} of the messages",
-                        percent(total / self.value("messages_sent"))
+                        percent(total / self.total(Metric::MessagesSent))
                     )
                 }),
             ),
-            ("cost", Some(self.cost_fact())),
+            ("cost", self.cost_fact()),
             (
                 "simulated",
                 Some(format!("{} of {duration} {}", counted(self.runs(), "run"), conditions_text(scenario))),
@@ -67,20 +68,19 @@ impl RunReport<'_> {
     }
 
     fn detection_fact(&self) -> String {
-        let Some(mean) = self.summary.estimate("detection_s_mean") else {
+        let Some(mean) = self.summary.estimate(Metric::DetectionMean) else {
             return "no crash to detect".to_owned();
         };
         let mut parts = Vec::new();
         if mean.value.is_finite() {
             parts.push(format!("mean {}", with_margin(mean, short_duration)));
         }
-        for quantile in ["p50", "p99", "max"] {
-            parts.push(format!(
-                "{quantile} {}",
-                short_duration(self.value(&format!("detection_s_{quantile}")))
-            ));
+        for (quantile, metric) in
+            [("p50", Metric::DetectionP50), ("p99", Metric::DetectionP99), ("max", Metric::DetectionMax)]
+        {
+            parts.extend(self.value(metric).map(|time| format!("{quantile} {}", short_duration(time))));
         }
-        match self.value("already_dead") {
+        match self.total(Metric::AlreadyDead) {
             0.0 => parts.join(", "),
             count => format!(
                 "{}; the node was already marked down in {}",
@@ -91,7 +91,7 @@ impl RunReport<'_> {
     }
 
     fn undetected_fact(&self, undetected: f64) -> String {
-        let missed = self.value("missed");
+        let missed = self.total(Metric::Missed);
         let reasons = [
             (missed, "ended with a restart before detection"),
             (undetected - missed, "lasted until the end of the run"),
@@ -104,10 +104,10 @@ impl RunReport<'_> {
     }
 
     fn false_positive_fact(&self) -> String {
-        let count = self.value("false_positives");
+        let count = self.total(Metric::FalsePositives);
         let Some(rate) = self.false_positive_rate() else {
             let runs = counted(self.runs(), "run");
-            return match self.summary.estimate("false_positives_per_run").filter(|_| count > 0.0) {
+            return match self.summary.estimate(Metric::FalsePositivesPerRun).filter(|_| count > 0.0) {
                 Some(per_run)
                     if self.records.iter().all(|run| run.outcome.false_positives as f64 == per_run.value) =>
                 {
@@ -136,19 +136,19 @@ impl RunReport<'_> {
         }
         format!(
             "{per_node}; in the whole cluster {}",
-            how_often(count / self.total(|run| run.counted_s) * 86_400.0)
+            how_often(count / self.sum_over_runs(|run| run.counted_s) * 86_400.0)
         )
     }
 
     /// The time in which false positives could occur.
     pub(super) fn node_days(&self) -> String {
-        format!("{} node-days", short_number(self.total(|run| run.watched_node_s()) / 86_400.0))
+        format!("{} node-days", short_number(self.sum_over_runs(|run| run.watched_node_s()) / 86_400.0))
     }
 
     /// The rate that theory gives, where the simulation is too short to show it.
     fn calculated_fact(&self) -> Option<String> {
         let is_useful =
-            self.scenario.topology_model().has_single_observer && self.value("false_positives") < 10.0;
+            self.scenario.topology_model().has_single_observer && self.total(Metric::FalsePositives) < 10.0;
         let rate = self.summary.calculated.filter(|rate| is_useful && *rate > 0.0)?;
         let how_often =
             if rate < 1e-9 { "less than once in a million years".to_owned() } else { how_often(rate) };
@@ -157,8 +157,8 @@ impl RunReport<'_> {
 
     /// The flaps, if they are due to crashes. Otherwise they only repeat the false positives.
     fn flaps_fact(&self) -> Option<String> {
-        let (flaps, within) = (self.value("flaps"), short_duration(FLAP_WITHIN.seconds()));
-        (flaps > self.value("wrong_opinions") && self.value("elections") == 0.0).then(|| {
+        let (flaps, within) = (self.total(Metric::Flaps), short_duration(FLAP_WITHIN.seconds()));
+        (flaps > self.total(Metric::WrongOpinions) && self.total(Metric::Elections) == 0.0).then(|| {
             format!(
                 "{} per run: an observer marks a node down again within {within}",
                 short_number(flaps / self.runs())
@@ -166,25 +166,27 @@ impl RunReport<'_> {
         })
     }
 
-    fn cost_fact(&self) -> String {
-        let messages = self.value("messages_per_s");
+    fn cost_fact(&self) -> Option<String> {
+        let messages = self.value(Metric::MessagesPerSecond)?;
         let all_up = match Prediction::of(self.scenario).messages_per_s {
-            PredictedValue::Exactly(all_up) if all_up > 1.05 * messages && self.value("crashes") > 0.0 => {
+            PredictedValue::Exactly(all_up)
+                if all_up > 1.05 * messages && self.total(Metric::Crashes) > 0.0 =>
+            {
                 format!(" ({} while all nodes are up)", short_number(all_up))
             }
             _ => String::new(),
         };
-        let busiest =
-            self.total(|run| run.traffic.busiest_node_messages as f64) / self.total(|run| run.counted_s);
+        let busiest = self.sum_over_runs(|run| run.traffic.busiest_node_messages as f64)
+            / self.sum_over_runs(|run| run.counted_s);
         let busiest = match self.scenario.cluster().monitors {
             1 => "all through one monitor".to_owned(),
             _ => format!("busiest node {} messages/s", short_number(busiest)),
         };
-        format!(
+        Some(format!(
             "{} messages/s{all_up}, {}, {busiest}",
             short_number(messages),
-            byte_rate(self.value("bytes_per_s"))
-        )
+            byte_rate(self.value(Metric::BytesPerSecond)?)
+        ))
     }
 
     fn changes(&self) -> Option<String> {

@@ -4,7 +4,7 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use hbsim::engine::outcome::run_outcome::{Cause, MissingCounts};
-use hbsim::metrics::{RunRecord, find_estimate, summarise};
+use hbsim::metrics::{Estimates, Metric, RunRecord};
 
 use super::{run, scenario};
 use crate::choices::Choices;
@@ -170,8 +170,9 @@ fn assert_causes_sum_to_totals(run: &RunRecord) {
     assert_eq!(causes, outcome.wrong_opinions_by_cause);
     assert!(outcome.false_positives <= outcome.wrong_opinions_total(), "{outcome:?}");
     assert!(outcome.wrong_opinion_nanos <= outcome.pair_nanos, "{outcome:?}");
-    let measures = summarise(std::slice::from_ref(run));
-    let value = |name: &str| find_estimate(&measures, name).map(|estimate| estimate.value);
+    let estimates = Estimates::of(std::slice::from_ref(run));
+    let value =
+        |name: &str| estimates.get(Metric::from_name(name).expect("a metric")).map(|estimate| estimate.value);
     for (total, sum) in [
         ("wrong_opinions", outcome.wrong_opinions_total()),
         ("false_suspicions", outcome.false_suspicions_total()),

@@ -42,7 +42,8 @@ fn variance_ratio_of_paired_comparisons() {
         let [paired, unpaired] =
             [(&same_seed, IntervalMethod::Paired), (&other_seed, IntervalMethod::Unpaired)].map(
                 |(differences, method)| {
-                    let mut found = differences.iter().filter(|difference| difference.metric.name == metric);
+                    let mut found =
+                        differences.iter().filter(|difference| difference.metric.name() == metric);
                     let found = found.next().expect("there is such a metric");
                     assert_eq!(found.method, Some(method), "{metric}");
                     found.difference.expect("a value")

@@ -4,7 +4,8 @@
 use std::collections::BTreeMap;
 
 use hbsim::engine::outcome::run_outcome::WrongOpinionEnd;
-use hbsim::metrics::{RunRecord, find_estimate, summarise};
+use hbsim::metrics::Metric;
+use hbsim::metrics::{Estimates, RunRecord};
 use hbsim::units::time::Span;
 
 use super::answer_table::AnswerTable;
@@ -37,7 +38,7 @@ impl Experiment {
         let from = f64::from(history) * cycle;
         let to = from + WINDOW * cycle;
         let records = self.run(NODES, &(runs(RUNS, 0.0, to + wait) + &crash("each", &between(from, to))));
-        let mean = find_estimate(&summarise(&records), "detected_s_mean").expect("crashes were detected");
+        let mean = Estimates::of(&records).get(Metric::DetectedMean).expect("crashes were detected");
         let mut times = detection_times(&records);
         times.sort_unstable_by(f64::total_cmp);
         Crashes { mean: mean.value, times, signed: records.iter().flat_map(signed_times).collect() }

@@ -3,7 +3,7 @@
 //! Only short good periods and wrong opinions fit into such a run, so the mean of complete ones would be far
 //! too small. Total time divided by the number of events is right.
 
-use hbsim::metrics::{RunRecord, find_estimate, summarise};
+use hbsim::metrics::{Estimates, Metric, RunRecord};
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;
@@ -33,7 +33,10 @@ fn runs_shorter_than_a_good_period() {
         let mut compare = |metric: &str, known: f64, parts: fn(&RunRecord) -> (f64, f64)| {
             answers.ratio(metric, known, &records, parts);
             let sums = records.iter().map(parts).fold((0.0, 0.0), |(a, b), (c, d)| (a + c, b + d));
-            let shown = find_estimate(&summarise(&records), metric).expect("there are wrong opinions").value;
+            let shown = Estimates::of(&records)
+                .get(Metric::from_name(metric).expect("a metric"))
+                .expect("there are wrong opinions")
+                .value;
             assert!((shown * sums.1 / sums.0 - 1.0).abs() < 1e-9, "{metric}: {shown}");
         };
         compare("wrong_opinions_per_pair_day", DAY / recurrence, |run| {

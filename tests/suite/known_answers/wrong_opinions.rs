@@ -1,7 +1,8 @@
 //! Wrong opinions about one living node: how often, and for how long.
 
 use hbsim::engine::outcome::run_outcome::WrongOpinionEnd;
-use hbsim::metrics::{RunRecord, find_estimate, summarise};
+use hbsim::metrics::Metric;
+use hbsim::metrics::{Estimates, RunRecord};
 
 use super::answer_table::AnswerTable;
 use super::experiment::{Experiment, runs};
@@ -37,12 +38,12 @@ impl Experiment {
     /// Runs for `horizon` seconds after a warm-up, with more lines in the scenario.
     pub(super) fn wrong_opinions(&self, lines: &str, warmup: f64, horizon: f64) -> WrongOpinionSample {
         let records = self.run(1, &(runs(RUNS, warmup, horizon) + lines));
-        let estimates = summarise(&records);
-        let value = |name| find_estimate(&estimates, name).expect("there are wrong opinions").value;
+        let estimates = Estimates::of(&records);
+        let value = |name| estimates.get(name).expect("there are wrong opinions").value;
         WrongOpinionSample {
-            rate: 1.0 / value("wrong_opinion_recurrence_s_mean"),
-            duration: value("wrong_opinion_s_mean"),
-            accuracy: value("query_accuracy"),
+            rate: 1.0 / value(Metric::WrongOpinionRecurrenceMean),
+            duration: value(Metric::WrongOpinionMean),
+            accuracy: value(Metric::QueryAccuracy),
             records,
         }
     }
