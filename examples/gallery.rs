@@ -4,10 +4,11 @@
 use std::path::PathBuf;
 
 use hbsim::report::chart::{
-    AxisUnit, CategoryAxis, Chart, ConditionPeriod, Curve, Drawing, ErrorBar, HeatmapCell, Lane,
+    AxisUnit, BandPoint, CategoryAxis, Chart, ConditionPeriod, Curve, Drawing, ErrorBar, HeatmapCell, Lane,
     NodeCondition, NumberAxis, OpinionPeriod, ScatterPoint, StackedBar, VerticalLine,
 };
 use hbsim::report::{Block, Report, ReportTable, Section, to_html};
+use hbsim::units::range::MinMax;
 
 fn main() -> std::io::Result<()> {
     let folder = PathBuf::from(std::env::args().nth(1).unwrap_or_else(|| "target/gallery".to_owned()));
@@ -122,9 +123,9 @@ fn drawings(
     let cells = cells.collect();
     let points = (0..amount.points).map(|point| ScatterPoint {
         x: 1.0 + 1000.0 * next(),
-        x_range: Some([1.0, 1000.0]),
+        x_range: Some(MinMax { min: 1.0, max: 1000.0 }),
         y: next(),
-        y_range: Some([0.0, 1.0]),
+        y_range: Some(MinMax { min: 0.0, max: 1.0 }),
         is_bound: point % 7 == 0,
         group: name(),
         tooltip: name(),
@@ -182,7 +183,7 @@ fn empty() -> Report {
         name: "not a number".into(),
         stepped: false,
         points: vec![[0.0, f64::NAN], [1.0, 0.0], [2.0, f64::INFINITY], [3.0, 1.0]],
-        band: vec![[0.0, f64::NEG_INFINITY, f64::NAN]],
+        band: vec![BandPoint { x: 0.0, low: f64::NEG_INFINITY, high: f64::NAN }],
         upper_limits: vec![[4.0, 0.5], [5.0, f64::NAN]],
     };
     let axis = |logarithmic| NumberAxis { label: "odd".into(), unit: AxisUnit::Share, logarithmic };

@@ -17,6 +17,7 @@ mod options;
 mod silence;
 mod window;
 
+use crate::units::range::MinMax;
 use crate::units::time::Span;
 pub use advice::{Advice, SuggestedSetting, TimeoutKey, in_one_unit, rounded_up};
 pub use any::{AnyDetector, DynDetector};
@@ -42,7 +43,7 @@ pub struct HeartbeatTiming {
     /// How long a reply may take, where nodes are probed.
     pub probe_timeout: Option<Span>,
     /// The shortest and longest time to the next heartbeat, where heartbeats announce it.
-    pub announced: Option<(Span, Span)>,
+    pub announced: Option<MinMax<Span>>,
 }
 
 impl HeartbeatTiming {

@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::config::{FileError, Keyword};
 use crate::units::numbers::counted;
+use crate::units::range::TimeRange;
 pub use excerpt::Excerpt;
 pub use measurements::Measurements;
 pub use pauses::{LoggedPause, PauseLog};
@@ -34,7 +35,7 @@ pub struct Log<T> {
     /// How much time it covers.
     pub duration: f64,
     /// When it starts and ends; `None` unless it describes one machine by the wall clock.
-    pub period: Option<[Timestamp; 2]>,
+    pub period: Option<TimeRange<Timestamp>>,
     /// What was skipped or assumed, in sentences.
     pub notes: Vec<String>,
 }

@@ -44,13 +44,35 @@ fn up_share(scenario: &Scenario, records: &[RunRecord]) -> f64 {
     (1.0 - down / f64::from(scenario.cluster().members)).max(0.0)
 }
 
+/// A time in seconds that varies.
+#[derive(Clone, Copy, Debug)]
+struct MinMeanMax {
+    min: f64,
+    mean: f64,
+    max: f64,
+}
+
+impl MinMeanMax {
+    fn constant(value: f64) -> MinMeanMax {
+        MinMeanMax { min: value, mean: value, max: value }
+    }
+
+    fn times(self, factor: f64) -> MinMeanMax {
+        MinMeanMax { min: factor * self.min, mean: factor * self.mean, max: factor * self.max }
+    }
+}
+
 /// The minimum, mean and maximum latency in seconds. If the distribution has no maximum, only one in a billion messages
 /// exceeds the value.
-fn latency_range(scenario: &Scenario) -> [f64; 3] {
+fn latency_range(scenario: &Scenario) -> MinMeanMax {
     const ALMOST_ALL: f64 = 1.0 - 1e-9;
     let latency = &scenario.network.default.latency;
     let max = latency.quantile(1.0);
-    [latency.quantile(0.0), latency.mean(), if max.is_finite() { max } else { latency.quantile(ALMOST_ALL) }]
+    MinMeanMax {
+        min: latency.quantile(0.0),
+        mean: latency.mean(),
+        max: if max.is_finite() { max } else { latency.quantile(ALMOST_ALL) },
+    }
 }
 
 /// Whether nodes may restart, or crash again, before a crash is detected. `latest` is the maximum detection time in seconds.

@@ -1,5 +1,6 @@
-//! Time, frequencies, and how numbers are written.
+//! Time, frequencies, ranges, and how numbers are written.
 
 pub mod frequency;
 pub mod numbers;
+pub mod range;
 pub mod time;

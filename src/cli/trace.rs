@@ -20,6 +20,7 @@ use crate::output::Trace;
 use crate::runner::{RunnerError, ScenarioRunner};
 use crate::scenario::Scenario;
 use crate::units::numbers::exact_seconds;
+use crate::units::range::TimeRange;
 use crate::units::time::{Span, Time};
 
 #[derive(Debug, Args)]
@@ -93,7 +94,7 @@ pub(super) fn trace(arguments: &TraceArguments) -> Result<(), CliError> {
     let trace = Trace {
         scenario: &scenario,
         run: arguments.run,
-        window: (from, until),
+        window: TimeRange { from, until },
         nodes: nodes.as_deref(),
         event_log: &outcome.event_log,
     };

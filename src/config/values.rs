@@ -11,6 +11,7 @@ use super::document::{Value, ValueKind};
 use super::table::ValuePosition;
 use super::value_type::{Bounds, UNBOUNDED, ValueType};
 use crate::units::frequency::Frequency;
+use crate::units::range::MinMax;
 use crate::units::time::Span;
 
 /// A type that can be the value of a key. `Context` is what it needs to know about the rest of the scenario.
@@ -186,16 +187,16 @@ impl<C, T: FromValue<C>> FromValue<C> for Vec<T> {
     }
 }
 
-impl<C, T: FromValue<C>> FromValue<C> for [T; 2] {
+impl<C, T: FromValue<C>> FromValue<C> for MinMax<T> {
     fn value_type() -> ValueType {
         ValueType::Pair(Box::new(T::value_type()))
     }
 
-    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<[T; 2]> {
+    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<MinMax<T>> {
         match &value.kind {
             ValueKind::List(items) if items.len() == 2 => {
-                let [first, second] = [&items[0], &items[1]].map(|item| position.read(item, context));
-                Some([first?, second?])
+                let [min, max] = [&items[0], &items[1]].map(|item| position.read(item, context));
+                Some(MinMax { min: min?, max: max? })
             }
             _ => position.mismatch(value, Self::value_type()),
         }

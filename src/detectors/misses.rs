@@ -14,6 +14,7 @@ mod tests;
 
 use serde::{Deserialize, Serialize};
 
+use crate::units::range::MinMax;
 use super::{
     Advice, HeartbeatTiming, SilenceBeforeSuspicion, SilenceStart, SteadyHeartbeats, SuggestedSetting,
     TimeoutKey,
@@ -48,7 +49,7 @@ crate::table! {
         probe_timeout: Option<Span> => heartbeats.probe_timeout,
         /// The shortest and longest time to the next heartbeat, where heartbeats announce it.
         #[serde(skip)]
-        announced: Option<(Span, Span)> => heartbeats.announced,
+        announced: Option<MinMax<Span>> => heartbeats.announced,
     }
     check Misses::check;
 }
@@ -246,7 +247,7 @@ impl Advice for Misses {
             },
             (None, None | Some(MissCounting::Elapsed)) => SilenceBeforeSuspicion::of(silence_timeout),
             (None, Some(MissCounting::Announced)) => {
-                let (min, max) = self.announced.unwrap_or((self.interval, self.interval));
+                let MinMax { min, max } = self.announced.unwrap_or(MinMax { min: self.interval, max: self.interval });
                 let silence = |period| self.missed_time_of(period) + self.margin;
                 SilenceBeforeSuspicion {
                     since: SilenceStart::LastHeartbeat,

@@ -5,6 +5,7 @@
 
 use super::cluster::{Cluster, NodeId};
 use super::rng::Random;
+use crate::units::range::MinMax;
 use crate::units::time::{Span, Time};
 
 /// The rounds that a timer causes as long as no fault occurs and all messages arrive in time.
@@ -80,7 +81,7 @@ pub struct JitteredInterval {
     /// The interval.
     pub interval: Span,
     /// The minimum and the maximum change, as shares of the interval.
-    pub jitter: Option<[f64; 2]>,
+    pub jitter: Option<MinMax>,
 }
 
 impl JitteredInterval {
@@ -98,8 +99,8 @@ impl JitteredInterval {
     /// Adds jitter to a scheduled time. The result is not before `now`.
     #[inline(always)]
     pub fn with_jitter(&self, due: Time, now: Time, random: impl FnOnce() -> Random) -> Time {
-        let Some([low, high]) = self.jitter else { return due.max(now) };
-        let share = low + (high - low) * random().fraction();
+        let Some(MinMax { min, max }) = self.jitter else { return due.max(now) };
+        let share = min + (max - min) * random().fraction();
         let change = self.interval.fraction(share.abs());
         let time = if share < 0.0 {
             Time::from_nanos(due.nanos().saturating_sub(change.nanos()))
@@ -111,8 +112,8 @@ impl JitteredInterval {
 
     /// A random interval.
     pub fn draw(&self, mut random: Random) -> Span {
-        let [low, high] = self.jitter.unwrap_or_default();
-        self.interval.scaled(1.0 + (low + (high - low) * random.fraction()))
+        let MinMax { min, max } = self.jitter.unwrap_or_default();
+        self.interval.scaled(1.0 + (min + (max - min) * random.fraction()))
     }
 }
 

@@ -4,6 +4,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::units::range::MinMax;
 use super::{FaultReadContext, FaultSchedule, StartTimes};
 use crate::config::{Keyword, default};
 use crate::engine::cluster::Cluster;
@@ -38,7 +39,7 @@ impl Crash {
         let timing = self.schedule.timing();
         let start_window = match timing.start_times() {
             StartTimes::Random(_) => Span::LONGEST,
-            StartTimes::Scheduled { first: [earliest, latest], .. } => latest - earliest,
+            StartTimes::Scheduled { first: MinMax { min: earliest, max: latest }, .. } => latest - earliest,
         };
         CrashProfile {
             min_duration: timing.min_duration(),

@@ -11,6 +11,7 @@ use crate::config::{FromValue, TableReader, Value, ValueKind, ValuePosition, Val
 use crate::engine::rng::{Random, RandomPurpose};
 use crate::engine::traits::{FaultContext, FaultEffect, FaultEvent, FaultTarget, Latency};
 use crate::latencies::LatencyDistribution;
+use crate::units::range::MinMax;
 use crate::units::time::{Span, Time};
 
 crate::table! {
@@ -36,7 +37,7 @@ enum StartTime {
     At(Span),
     /// At a random time between these two.
     Between {
-        between: [Span; 2],
+        between: MinMax<Span>,
     },
 }
 
@@ -48,7 +49,7 @@ pub enum StartTimes {
     /// At a time in the range `first`, and again every `every`.
     Scheduled {
         /// The earliest and latest time of the first occurrence.
-        first: [Span; 2],
+        first: MinMax<Span>,
         /// `None` if it occurs once.
         every: Option<Span>,
     },
@@ -217,7 +218,10 @@ impl FaultTiming {
             return StartTimes::Random(mtbf);
         }
         let first = self.at.unwrap_or(StartTime::At(self.every.unwrap_or(Span::ZERO)));
-        StartTimes::Scheduled { first: [first.earliest(), first.latest()], every: self.every }
+        StartTimes::Scheduled {
+            first: MinMax { min: first.earliest(), max: first.latest() },
+            every: self.every,
+        }
     }
 
     /// The distribution of the duration; `None` if it lasts until the end of the run.
@@ -227,7 +231,9 @@ impl FaultTiming {
 
     /// Whether it occurs once, and does not last for the whole measured time.
     pub fn is_one_off(&self, measured: Range<Span>) -> bool {
-        let StartTimes::Scheduled { first: [earliest, latest], every: None } = self.start_times() else {
+        let StartTimes::Scheduled { first: MinMax { min: earliest, max: latest }, every: None } =
+            self.start_times()
+        else {
             return false;
         };
         latest > measured.start
@@ -294,7 +300,7 @@ impl FaultContext {
     fn start_time(&self, start_time: StartTime, entity: u64, occurrence: u64) -> Span {
         match start_time {
             StartTime::At(at) => at,
-            StartTime::Between { between: [from, to] } => {
+            StartTime::Between { between: MinMax { min: from, max: to } } => {
                 from + (to - from).fraction(self.time(entity, occurrence))
             }
         }
@@ -304,13 +310,13 @@ impl FaultContext {
 impl StartTime {
     fn earliest(self) -> Span {
         match self {
-            StartTime::At(at) | StartTime::Between { between: [at, _] } => at,
+            StartTime::At(at) | StartTime::Between { between: MinMax { min: at, .. } } => at,
         }
     }
 
     fn latest(self) -> Span {
         match self {
-            StartTime::At(at) | StartTime::Between { between: [_, at] } => at,
+            StartTime::At(at) | StartTime::Between { between: MinMax { max: at, .. } } => at,
         }
     }
 }
@@ -319,14 +325,14 @@ crate::table! {
     /// A random time.
     struct RandomTime {
         /// The earliest and the latest time.
-        between: [Span; 2] = required("[\"1m\", \"9m\"]"),
+        between: MinMax<Span> = required("[\"1m\", \"9m\"]"),
     }
     check RandomTime::check;
 }
 
 impl RandomTime {
     fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
-        let [from, to] = self.between;
+        let MinMax { min: from, max: to } = self.between;
         if to < from {
             let help = "write the earlier time first";
             table.report("between", "the second time is before the first", help);

@@ -4,6 +4,7 @@ use super::measurements::{duration, replay};
 use super::timestamp::DAY;
 use super::{Log, LogEvent, Measurements, Ping, Position, Timestamp};
 use crate::units::numbers::sort_by_number;
+use crate::units::range::TimeRange;
 
 /// How many events are replayed: the worst ones.
 const MAX_EVENTS: usize = 300;
@@ -33,7 +34,7 @@ impl Measurements {
                 .iter_mut()
                 .map(position)
                 .for_each(|position| position.time = Some(start.plus(position.at)));
-            log.period = Some([start, start.plus(log.duration)]);
+            log.period = Some(TimeRange { from: start, until: start.plus(log.duration) });
         }
         set(self.pings.as_mut(), of_pings, |ping| &mut ping.sent);
         set(self.pauses.as_mut(), of_pauses, |pause| &mut pause.start);
@@ -42,11 +43,11 @@ impl Measurements {
     /// The offset of the time zone in which the logs are written. `ping -D` has none.
     pub fn offset(&self) -> f64 {
         let period = self.pauses.as_ref().and_then(|log| log.period).or_else(|| self.pings.as_ref()?.period);
-        period.map_or(0.0, |[start, _]| start.offset)
+        period.map_or(0.0, |TimeRange { from: start, .. }| start.offset)
     }
 
     /// The file and the period of each log.
-    fn periods(&self) -> Result<Vec<(&str, [Timestamp; 2])>, String> {
+    fn periods(&self) -> Result<Vec<(&str, TimeRange<Timestamp>)>, String> {
         let pings = self.pings.iter().map(|log| (log.file.as_str(), log.period, "--ping-start"));
         let pauses = self.pauses.iter().map(|log| (log.file.as_str(), log.period, "--gc-start"));
         let with_period = |(file, period, option): (_, Option<_>, _)| {
@@ -66,18 +67,23 @@ impl Measurements {
         let periods = self.periods()?;
         let on_day_of =
             |time: Timestamp| Timestamp::parse(&format!("{} {text}", time.date()), self.offset()).ok();
-        let earliest = periods.iter().map(|(_, [start, _])| *start).min_by(|a, b| a.unix.total_cmp(&b.unix));
+        let earliest = periods
+            .iter()
+            .map(|(_, TimeRange { from: start, .. })| *start)
+            .min_by(|a, b| a.unix.total_cmp(&b.unix));
         let mut times: Vec<Timestamp> = match earliest.and_then(on_day_of) {
             Some(time) => (-2..1000).map(|day| time.plus(f64::from(day) * DAY)).collect(),
             None => vec![Timestamp::parse(text, self.offset())?],
         };
         times.retain(|time| {
-            periods
-                .iter()
-                .any(|(_, [start, end])| (start.unix - margin..=end.unix + margin).contains(&time.unix))
+            periods.iter().any(|(_, TimeRange { from: start, until: end })| {
+                (start.unix - margin..=end.unix + margin).contains(&time.unix)
+            })
         });
-        let covered: Vec<String> =
-            periods.iter().map(|(file, [start, end])| format!("{file} covers {start} to {end}")).collect();
+        let covered: Vec<String> = periods
+            .iter()
+            .map(|(file, TimeRange { from: start, until: end })| format!("{file} covers {start} to {end}"))
+            .collect();
         match times[..] {
             [time] => Ok(time),
             [] => Err(format!("error: the logs do not contain {text}\n  = {}", covered.join("\n  = "))),
@@ -115,7 +121,7 @@ impl Measurements {
         let first = events.iter().map(|event| event.start.at).fold(0.0, f64::min) - padding.max(election);
         let last = events.iter().map(LogEvent::end).fold(0.0, f64::max) + padding;
         events.iter_mut().for_each(|event| event.start.at -= first);
-        for (file, [start, end]) in self.periods().unwrap_or_default() {
+        for (file, TimeRange { from: start, until: end }) in self.periods().unwrap_or_default() {
             if !(start.unix..=end.unix).contains(&alarm.unix) {
                 notes.push(format!("{file} only covers {start} to {end}."));
             }

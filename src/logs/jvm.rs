@@ -6,6 +6,7 @@
 use super::{LoggedPause, PauseLog, Position, Timestamp, after, leading_duration, leading_number, sorted};
 use crate::config::printable;
 use crate::units::numbers::sort_by_number;
+use crate::units::range::TimeRange;
 
 /// The time between two pauses, if the log has no times at all.
 const ASSUMED_GAP_SECONDS: f64 = 10.0;
@@ -37,7 +38,7 @@ struct Reader {
     now: Position,
     last_uptime: Option<f64>,
     /// The earliest and the latest time by the wall clock.
-    period: Option<[Timestamp; 2]>,
+    period: Option<TimeRange<Timestamp>>,
     collections: Vec<LoggedPause>,
     safepoints: Vec<LoggedPause>,
     /// The name of the next safepoint. Java 9 to 12 write it in a line of its own.
@@ -80,7 +81,8 @@ impl Reader {
         }
         if let Some(time) = time {
             self.now.time = Some(time);
-            let [first, last] = self.period.get_or_insert([time; 2]);
+            let TimeRange { from: first, until: last } =
+                self.period.get_or_insert(TimeRange { from: time, until: time });
             (first.unix, last.unix) = (first.unix.min(time.unix), last.unix.max(time.unix));
         }
     }
@@ -181,7 +183,7 @@ impl Reader {
         let (mut pauses, mut end) = ([self.collections, self.safepoints].concat(), self.now.at);
         // The wall clock is preferred, because rotated logs may have been joined in any order.
         log.period = self.period.filter(|_| pauses.iter().all(|pause| pause.start.time.is_some()));
-        if let Some([first, last]) = log.period {
+        if let Some(TimeRange { from: first, until: last }) = log.period {
             end = last.unix - first.unix;
             for pause in &mut pauses {
                 pause.start.at = pause.start.time.unwrap_or(first).unix - first.unix;
@@ -191,7 +193,10 @@ impl Reader {
         let limits = sorted(limits.chain([0.0, end]));
         let (start, end) = (limits[0], limits[limits.len() - 1]);
         pauses.iter_mut().for_each(|pause| pause.start.at -= start);
-        log.period = log.period.map(|[first, _]| [first.plus(start), first.plus(end)]);
+        log.period = log.period.map(|TimeRange { from: first, .. }| TimeRange {
+            from: first.plus(start),
+            until: first.plus(end),
+        });
         (log.entries, log.duration) = (without_duplicates(pauses), end - start);
         log
     }

@@ -105,8 +105,8 @@ impl Measurements {
     fn common_period(&self) -> Option<(Timestamp, f64)> {
         let (pings, pauses) = (self.pings.as_ref()?, self.pauses.as_ref()?);
         let (one, other) = (pings.period?, pauses.period?);
-        let start = Timestamp { unix: one[0].unix.min(other[0].unix), ..one[0] };
-        let duration = one[1].unix.max(other[1].unix) - start.unix + pings.interval();
+        let start = Timestamp { unix: one.from.unix.min(other.from.unix), ..one.from };
+        let duration = one.until.unix.max(other.until.unix) - start.unix + pings.interval();
         (pings.duration.min(pauses.duration) >= MIN_OVERLAP * duration).then_some((start, duration))
     }
 }

@@ -5,6 +5,7 @@
 
 use super::timestamp::DAY;
 use super::{Ping, PingLog, Position, Timestamp, after, leading_duration, leading_number};
+use crate::units::range::TimeRange;
 
 /// Sequence numbers start again at 0 after this many.
 const SEQUENCE_NUMBERS: i64 = 65_536;
@@ -51,7 +52,7 @@ pub(super) fn read(file: &str, text: &str) -> PingLog {
     }
     session.append_to(&mut log);
     let times = || log.entries.iter().filter_map(|ping| ping.sent.time);
-    log.period = times().next().zip(times().next_back()).map(Into::into);
+    log.period = times().next().zip(times().next_back()).map(|(from, until)| TimeRange { from, until });
     log.note_damaged(&damaged);
     log
 }

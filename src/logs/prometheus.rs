@@ -10,6 +10,7 @@ use serde_json::Value;
 use super::{Log, LoggedPause, PauseLog, Ping, PingLog, Position, Timestamp, file_error, median, sorted};
 use crate::config::{FileError, printable};
 use crate::units::numbers::{counted, short_duration, sort_by_number};
+use crate::units::range::TimeRange;
 
 /// Labels that distinguish the series of one machine.
 const DETAIL_LABELS: [&str; 6] = ["__name__", "phase", "action", "cause", "gc", "quantile"];
@@ -100,9 +101,10 @@ fn select<'a, T>(
     Ok(machines)
 }
 
-fn period_of(machine: &[&Series]) -> Option<[Timestamp; 2]> {
+fn period_of(machine: &[&Series]) -> Option<TimeRange<Timestamp>> {
     let times = sorted(machine.iter().flat_map(|series| series.samples()).map(|(time, _)| time));
-    Some([times.first()?, times.last()?].map(|unix| Timestamp { unix: *unix, offset: 0.0 }))
+    let [from, until] = [times.first()?, times.last()?].map(|unix| Timestamp { unix: *unix, offset: 0.0 });
+    Some(TimeRange { from, until })
 }
 
 /// Reads each sample as a ping.
@@ -125,7 +127,7 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
             log.entries.push(Ping { sent, interval, round_trip: (!is_lost).then_some(value) });
             log.duration += interval;
         }
-        if let Some([first, last]) = period_of(&[series]) {
+        if let Some(TimeRange { from: first, until: last }) = period_of(&[series]) {
             missing +=
                 libm::round((last.unix - first.unix) / interval) + 1.0 - series.samples().count() as f64;
         }
@@ -157,7 +159,7 @@ pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
     let machines = select(&all, &["jvm_gc_pause_seconds_max", "jvm_gc_pause_seconds", SUM], &mut log)?;
     let (is_sum, step) = (machines[0][0].name() == SUM, machines[0][0].step());
     for machine in machines {
-        let Some([first, last]) = period_of(&machine) else { continue };
+        let Some(TimeRange { from: first, until: last }) = period_of(&machine) else { continue };
         for series in machine {
             let cause = Some(series.label("action")).filter(|action| !action.is_empty());
             let cause = printable(cause.map_or("GC", |action| action.trim_start_matches("end of ")));

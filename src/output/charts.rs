@@ -3,6 +3,7 @@
 use crate::report::chart::{AxisUnit, ErrorBar, NumberAxis};
 use crate::statistics::{Estimate, Interval};
 use crate::units::numbers::round_to_two_digits;
+use crate::units::range::MinMax;
 
 /// An axis of numbers.
 pub(in crate::output) fn number_axis(label: impl Into<String>) -> NumberAxis {
@@ -31,9 +32,9 @@ pub(in crate::output) fn interval_ends(interval: Option<Interval>) -> [Option<f6
 }
 
 /// The rounded ends of an interval, if both are finite.
-pub(in crate::output) fn finite_interval(interval: Option<Interval>) -> Option<[f64; 2]> {
+pub(in crate::output) fn finite_interval(interval: Option<Interval>) -> Option<MinMax> {
     match interval_ends(interval) {
-        [Some(low), Some(high)] => Some([low, high]),
+        [Some(low), Some(high)] => Some(MinMax { min: low, max: high }),
         _ => None,
     }
 }

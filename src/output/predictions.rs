@@ -5,6 +5,7 @@ use crate::report::ReportTable;
 use crate::scenario::Scenario;
 use crate::theory::{PredictedValue, Prediction, timeout_range};
 use crate::units::numbers::{format_number, format_seconds, format_seconds_in_one_unit, precise_number};
+use crate::units::range::MinMax;
 use crate::units::time::Span;
 
 /// What theory predicts for a scenario, and its main parameters.
@@ -13,7 +14,7 @@ pub struct SystemPrediction {
     nodes: u32,
     interval: Span,
     /// The shortest and the longest timeout.
-    timeout: Option<(Span, Span)>,
+    timeout: Option<MinMax<Span>>,
     prediction: Prediction,
 }
 
@@ -41,7 +42,8 @@ impl SystemPrediction {
     }
 
     fn cells(&self) -> Vec<String> {
-        let timeout = self.timeout.map_or_else(|| UNKNOWN.to_owned(), |(min, max)| format_range(min, max));
+        let timeout =
+            self.timeout.map_or_else(|| UNKNOWN.to_owned(), |MinMax { min, max }| format_range(min, max));
         let mut cells =
             vec![self.name.clone(), format_number(f64::from(self.nodes)), self.interval.to_string(), timeout];
         for ((value, side), format) in
@@ -58,8 +60,8 @@ impl SystemPrediction {
             self.name.clone(),
             self.nodes.to_string(),
             precise_number(self.interval.seconds()),
-            end(self.timeout.map(|(min, _)| min)),
-            end(self.timeout.map(|(_, max)| max)),
+            end(self.timeout.map(|timeout| timeout.min)),
+            end(self.timeout.map(|timeout| timeout.max)),
         ];
         for (value, _) in self.values() {
             row.push(precise_number(value.number().unwrap_or(f64::NAN)));

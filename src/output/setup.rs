@@ -7,6 +7,7 @@ use crate::runner::Experiment;
 use crate::scenario::Scenario;
 use crate::topologies::DetectionModel;
 use crate::units::numbers::{counted, format_number, format_seconds, short_duration};
+use crate::units::range::MinMax;
 use crate::units::time::Span;
 
 /// Who sends what to whom, and when a node is declared dead.
@@ -50,7 +51,7 @@ fn rule_text(scenario: &Scenario) -> String {
         DetectionModel::ElectionTimeout { min, max, .. } => {
             return format!("A follower starts an election after {} of silence", range(min, max));
         }
-        DetectionModel::Probes { suspicion_timeout: (min, max), .. } => {
+        DetectionModel::Probes { suspicion_timeout: MinMax { min, max }, .. } => {
             return format!("A suspected node is declared dead after {}", range(min, max));
         }
         DetectionModel::Observers { quorum: quorum @ 2.., .. } => format!(" if {quorum} observers agree"),

@@ -7,7 +7,7 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(super) use node_histories::{NodeHistories, NodeProblem, TimeRange, degradation_text};
+pub(super) use node_histories::{Lasting, NodeHistories, NodeProblem, degradation_text};
 
 use super::charts::time_axis;
 use super::setup::list_text;
@@ -20,6 +20,7 @@ use crate::report::chart::{Chart, ConditionPeriod, Drawing, Lane, NodeCondition,
 use crate::runner::{RunCost, RunnerError, ScenarioRunner};
 use crate::scenario::Scenario;
 use crate::units::numbers::{counted, format_number, short_duration, sort_by_number};
+use crate::units::range::TimeRange;
 use crate::units::time::Time;
 
 /// The maximum number of observers per lane.
@@ -65,14 +66,18 @@ impl<'a> Timeline<'a> {
             .last()
             .filter(|_| log.omitted > 0)
             .map_or(Time::ZERO + scenario.duration, |last| last.at);
-        let histories =
-            NodeHistories::of(scenario, &log, &nodes.iter().copied().collect(), (Time::ZERO, end));
+        let histories = NodeHistories::of(
+            scenario,
+            &log,
+            &nodes.iter().copied().collect(),
+            TimeRange { from: Time::ZERO, until: end },
+        );
         Ok(Some(Timeline { scenario, run, nodes, histories, end: end.since_start().seconds() }))
     }
 
     /// The chart of the whole run, with a note. There is none if nothing happened.
     pub(super) fn blocks(&self) -> Vec<Block> {
-        let window = [0.0, self.end];
+        let window = TimeRange { from: 0.0, until: self.end };
         let lanes = self.lanes(window);
         if lanes.iter().all(|lane| lane.states.is_empty() && lane.opinions.is_empty()) {
             return Vec::new();
@@ -89,7 +94,7 @@ impl<'a> Timeline<'a> {
 
     /// Who declares whom dead during the first partition.
     pub(super) fn first_partition(&self) -> Chart {
-        let partition = self.first_fault().map_or([0.0, self.end], TimeRange::seconds);
+        let partition = self.first_fault().map_or(TimeRange { from: 0.0, until: self.end }, Lasting::seconds);
         let mut subjects: BTreeMap<BTreeSet<String>, Vec<String>> = BTreeMap::new();
         for node in &self.nodes {
             let verdicts = self.opinions(*node, partition).filter(|opinion| opinion.dead);
@@ -115,7 +120,7 @@ impl<'a> Timeline<'a> {
             _ => format!("{} of these nodes are declared dead", subjects.values().flatten().count()),
         };
         let window = self.around(partition);
-        self.chart(title, self.lanes(window), window, partition[0])
+        self.chart(title, self.lanes(window), window, partition.from)
     }
 
     /// Who leads around the first fault if that brings a new leader, and otherwise in the whole run.
@@ -131,8 +136,7 @@ impl<'a> Timeline<'a> {
         });
         let (title, window) = match takeover {
             Some((fault, old, new)) => {
-                let ([start, _], [_, old_end], [new_start, _]) =
-                    (fault.seconds(), old.seconds(), new.seconds());
+                let [start, old_end, new_start] = [fault.from, old.until, new.from].map(Time::seconds);
                 let [old, new] = [old, new].map(|term| self.scenario.node_name(term.value));
                 let happens = match fault.value.condition {
                     NodeCondition::Crashed => "crashes".to_owned(),
@@ -144,19 +148,19 @@ impl<'a> Timeline<'a> {
                     title +=
                         &format!(", but {old} leads for another {}", short_duration(old_end - new_start));
                 }
-                (title, self.around([start, old_end.max(new_start)]))
+                (title, self.around(TimeRange { from: start, until: old_end.max(new_start) }))
             }
             None => (
                 format!("These nodes win {} in one run", counted(terms.len() as f64, "election")),
-                [0.0, self.end],
+                TimeRange { from: 0.0, until: self.end },
             ),
         };
         let lanes = self.lanes(window).into_iter().map(|lane| Lane { opinions: Vec::new(), ..lane });
-        self.chart(title, lanes.collect(), window, takeover.map_or(0.0, |(fault, ..)| fault.seconds()[0]))
+        self.chart(title, lanes.collect(), window, takeover.map_or(0.0, |(fault, ..)| fault.from.seconds()))
     }
 
     /// The first crash or partition, or else the first other fault.
-    fn first_fault(&self) -> Option<&TimeRange<NodeProblem>> {
+    fn first_fault(&self) -> Option<&Lasting<NodeProblem>> {
         let faults =
             self.histories.problems.iter().filter(|fault| fault.until > Time::ZERO + self.scenario.warmup);
         faults.min_by_key(|fault| {
@@ -165,14 +169,14 @@ impl<'a> Timeline<'a> {
     }
 
     /// A period with some time before and after it.
-    fn around(&self, [from, until]: [f64; 2]) -> [f64; 2] {
+    fn around(&self, TimeRange { from, until }: TimeRange) -> TimeRange {
         let margin = (until - from) / 4.0;
-        [(from - margin).max(0.0), (until + margin).min(self.end)]
+        TimeRange { from: (from - margin).max(0.0), until: (until + margin).min(self.end) }
     }
 
     /// A chart of these lanes, with times since `origin`. It ends early if a lane would be too crowded.
-    fn chart(&self, title: String, mut lanes: Vec<Lane>, window: [f64; 2], origin: f64) -> Chart {
-        let [from, mut until] = window.map(|time| time - origin);
+    fn chart(&self, title: String, mut lanes: Vec<Lane>, window: TimeRange, origin: f64) -> Chart {
+        let (from, mut until) = (window.from - origin, window.until - origin);
         for lane in &mut lanes {
             let states = lane.states.iter_mut().flat_map(|state| [&mut state.from, &mut state.until]);
             let opinions =
@@ -195,7 +199,7 @@ impl<'a> Timeline<'a> {
         Chart { title, summary, drawing: Drawing::Lanes { x: time_axis(label), lanes, from, until } }
     }
 
-    fn lanes(&self, window: [f64; 2]) -> Vec<Lane> {
+    fn lanes(&self, window: TimeRange) -> Vec<Lane> {
         let lane = |node: &NodeId| {
             let mut opinions: Vec<OpinionPeriod> = self.opinions(*node, window).collect();
             let mut observers = BTreeSet::new();
@@ -210,8 +214,8 @@ impl<'a> Timeline<'a> {
     }
 
     /// The faults of a node, and its terms as the leader.
-    fn states(&self, node: NodeId, [start, end]: [f64; 2]) -> Vec<ConditionPeriod> {
-        let period = |[from, until]: [f64; 2], condition, note: &str| ConditionPeriod {
+    fn states(&self, node: NodeId, window: TimeRange) -> Vec<ConditionPeriod> {
+        let period = |TimeRange { from, until }: TimeRange, condition, note: &str| ConditionPeriod {
             from,
             until,
             condition,
@@ -221,30 +225,32 @@ impl<'a> Timeline<'a> {
         let faults = faults.map(|fault| period(fault.seconds(), fault.value.condition, &fault.value.note));
         let terms = self.histories.leadership.iter().filter(|term| term.value == node);
         let terms = terms.map(|term| period(term.seconds(), NodeCondition::Leader, ""));
-        let mut states: Vec<_> =
-            faults.chain(terms).filter(|state| state.from < end && state.until > start).collect();
+        let mut states: Vec<_> = faults
+            .chain(terms)
+            .filter(|state| state.from < window.until && state.until > window.from)
+            .collect();
         sort_by_number(&mut states, |state| state.from);
         states
     }
 
     /// What observers think of a node. Where a protocol decides, the opinion of one observer is only a suspicion.
-    fn opinions(&self, node: NodeId, [start, end]: [f64; 2]) -> impl Iterator<Item = OpinionPeriod> {
+    fn opinions(&self, node: NodeId, window: TimeRange) -> impl Iterator<Item = OpinionPeriod> {
         let NodeHistories { problems, opinions, verdicts, .. } = &self.histories;
         let each_decides = self.scenario.topology_properties().authority == Authority::FirstObserver;
         let crashes = problems
             .iter()
             .filter(|fault| fault.value.node == node && fault.value.condition == NodeCondition::Crashed);
-        let crashes: Vec<[f64; 2]> = crashes.map(TimeRange::seconds).collect();
+        let crashes: Vec<TimeRange> = crashes.map(Lasting::seconds).collect();
         let verdicts =
             verdicts.iter().filter(move |_| !each_decides).map(|range| (range.value, range.seconds(), true));
         let opinions = opinions.iter().map(move |range| {
             (range.value.pair, range.seconds(), each_decides && range.value.opinion == Opinion::Dead)
         });
-        let shown = verdicts
-            .chain(opinions)
-            .filter(move |(pair, [from, until], _)| pair.subject == node && *from < end && *until > start);
-        shown.map(move |(pair, [from, until], dead)| {
-            let wrong = !crashes.iter().any(|[crash, restart]| (*crash..*restart).contains(&from));
+        let shown = verdicts.chain(opinions).filter(move |(pair, TimeRange { from, until }, _)| {
+            pair.subject == node && *from < window.until && *until > window.from
+        });
+        shown.map(move |(pair, TimeRange { from, until }, dead)| {
+            let wrong = !crashes.iter().any(|crash| (crash.from..crash.until).contains(&from));
             OpinionPeriod { observer: self.scenario.node_name(pair.observer), from, until, dead, wrong }
         })
     }

@@ -11,6 +11,7 @@ use crate::engine::ENGINE_REVISION;
 use crate::engine::cluster::NodeId;
 use crate::engine::event_log::{MessageInfo, RecordedEvents};
 use crate::scenario::Scenario;
+use crate::units::range::TimeRange;
 use crate::units::time::Time;
 
 /// The events of a run, and where they come from.
@@ -21,7 +22,7 @@ pub struct Trace<'a> {
     /// The number of the run.
     pub run: u32,
     /// The start and the end of the traced time.
-    pub window: (Time, Time),
+    pub window: TimeRange<Time>,
     /// The traced nodes as given by the user; `None` for all nodes.
     pub nodes: Option<&'a str>,
     /// The recorded events.
@@ -59,7 +60,7 @@ impl Trace<'_> {
             seed: self.scenario.seed,
             run: self.run,
             engine: ENGINE_REVISION,
-            from_s: self.window.0,
+            from_s: self.window.from,
             until_s: self.complete_until(),
             nodes: self.nodes,
             omitted_events: self.event_log.omitted,
@@ -70,7 +71,7 @@ impl Trace<'_> {
     /// The time up to which no event is missing.
     pub fn complete_until(&self) -> Time {
         let last = self.event_log.events.last().filter(|_| self.event_log.omitted > 0);
-        last.map_or(self.window.1, |last| last.at)
+        last.map_or(self.window.until, |last| last.at)
     }
 
     fn name(&self, node: NodeId) -> String {

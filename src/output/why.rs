@@ -22,6 +22,7 @@ use crate::engine::traits::{DegradedLinks, FaultEffect, Opinion};
 use crate::logs::Timestamp;
 use crate::report::push_wrapped;
 use crate::scenario::Scenario;
+use crate::units::range::TimeRange;
 use crate::units::time::{Span, Time};
 
 /// The wrong opinion or the crash to explain.
@@ -123,11 +124,11 @@ impl<'a> Incident<'a> {
             }
             _ => event.subject().is_none_or(|node| node == subject),
         };
-        let (from, until) = self.time_window();
+        let TimeRange { from, until } = self.time_window();
         EventFilter { from, until, max_events: usize::MAX, selects: Arc::new(selects) }
     }
 
-    fn time_window(&self) -> (Time, Time) {
+    fn time_window(&self) -> TimeRange<Time> {
         let interval = self.scenario.heartbeat_timing().interval;
         let earlier = |time: Time, heartbeats| {
             Time::from_nanos(time.nanos().saturating_sub(interval.times(heartbeats).nanos()))
@@ -144,7 +145,7 @@ impl<'a> Incident<'a> {
                 };
                 let is_corrected = wrong_opinion.ending == WrongOpinionEnd::Corrected;
                 let after = if is_corrected { interval.times(HEARTBEATS_BEFORE) } else { Span::ZERO };
-                (from, wrong_opinion.end.saturating_add(after))
+                TimeRange { from, until: wrong_opinion.end.saturating_add(after) }
             }
             IncidentKind::Crash(crash) => {
                 let detected =
@@ -152,7 +153,7 @@ impl<'a> Incident<'a> {
                 let last_detected = detected.into_iter().flatten().max();
                 let later = crash.at.saturating_add(interval.times(HEARTBEATS_AFTER_CRASH));
                 let until = last_detected.unwrap_or(crash.restarted.map_or(later, |back| back.min(later)));
-                (earlier(crash.at, HEARTBEATS_BEFORE_CRASH), until)
+                TimeRange { from: earlier(crash.at, HEARTBEATS_BEFORE_CRASH), until }
             }
         }
     }

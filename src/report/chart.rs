@@ -2,6 +2,8 @@
 
 use serde::Serialize;
 
+use crate::units::range::MinMax;
+
 /// A chart.
 #[derive(Clone, Debug, Serialize)]
 pub struct Chart {
@@ -122,8 +124,8 @@ pub struct Curve {
     pub stepped: bool,
     /// The points, from left to right.
     pub points: Vec<[f64; 2]>,
-    /// The 95 % confidence band: horizontal position, low, high.
-    pub band: Vec<[f64; 3]>,
+    /// The 95 % confidence band.
+    pub band: Vec<BandPoint>,
     /// Points where nothing was observed, at their upper limit. They are arrows, and not part of the line.
     pub upper_limits: Vec<[f64; 2]>,
 }
@@ -263,11 +265,11 @@ pub struct ScatterPoint {
     /// The horizontal value.
     pub x: f64,
     /// The 95 % interval of `x`.
-    pub x_range: Option<[f64; 2]>,
+    pub x_range: Option<MinMax>,
     /// The vertical value.
     pub y: f64,
     /// The 95 % interval of `y`.
-    pub y_range: Option<[f64; 2]>,
+    pub y_range: Option<MinMax>,
     /// Whether `y` is only an upper limit.
     pub is_bound: bool,
     /// The group. All points of a group have the same colour and symbol.
@@ -278,4 +280,22 @@ pub struct ScatterPoint {
     pub on_front: bool,
     /// The text next to the point, if any.
     pub label: String,
+}
+
+/// The limits of a confidence band at one horizontal position.
+#[derive(Clone, Copy, Debug)]
+pub struct BandPoint {
+    /// The position.
+    pub x: f64,
+    /// The lower limit.
+    pub low: f64,
+    /// The upper limit.
+    pub high: f64,
+}
+
+impl Serialize for BandPoint {
+    /// A list keeps the page small.
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        [self.x, self.low, self.high].serialize(serializer)
+    }
 }

@@ -4,6 +4,7 @@ use super::ReportTable;
 use super::chart::{CategoryAxis, Chart, Curve, Drawing, HeatmapCell, Lane, NodeCondition, StackedBar};
 use super::text::{WIDTH, push_wrapped};
 use crate::units::numbers::{short_duration, short_number};
+use crate::units::range::TimeRange;
 
 /// Bars from empty to full.
 const BARS: [char; 9] = [' ', '▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
@@ -19,7 +20,9 @@ pub(super) fn chart_text(chart: &Chart) -> String {
         Drawing::Curves { x, curves, .. } if curves.iter().all(|curve| curve.stepped) => {
             shares(&x.label, curves)
         }
-        Drawing::Lanes { x, lanes: all, from, until } => Some(lanes(&x.label, all, [*from, *until])),
+        Drawing::Lanes { x, lanes: all, from, until } => {
+            Some(lanes(&x.label, all, TimeRange { from: *from, until: *until }))
+        }
         Drawing::Heatmap { x, y, colour, cells } => matrix(&colour.label, x, y, cells),
         Drawing::Curves { .. } | Drawing::ErrorBars { .. } | Drawing::Points { .. } => None,
     };
@@ -35,10 +38,10 @@ fn bar(share: f64) -> char {
 }
 
 /// Lines with a name each, above a time axis.
-fn above_axis(lines: Vec<(String, String)>, label: &str, range: [f64; 2]) -> String {
+fn above_axis(lines: Vec<(String, String)>, label: &str, range: TimeRange) -> String {
     let margin = lines.iter().map(|(name, _)| name.chars().count()).max().unwrap_or(0);
     let width = lines.first().map_or(0, |(_, line)| line.chars().count());
-    let [from, until] = range.map(short_duration);
+    let [from, until] = [range.from, range.until].map(short_duration);
     let between = width.saturating_sub(from.len() + until.len() + 2);
     let axis = (String::new(), format!("{from} {label:^between$} {until}"));
     let line = |(name, line)| format!("  {name:>margin$} {line}").trim_end().to_owned() + "\n";
@@ -46,14 +49,14 @@ fn above_axis(lines: Vec<(String, String)>, label: &str, range: [f64; 2]) -> Str
 }
 
 /// The periods that the characters along a time axis stand for.
-fn steps([from, until]: [f64; 2]) -> impl Iterator<Item = [f64; 2]> {
+fn steps(TimeRange { from, until }: TimeRange) -> impl Iterator<Item = TimeRange> {
     let at = move |step: usize| from + (until - from) * step as f64 / STEPS as f64;
-    (0..STEPS).map(move |step| [at(step), at(step + 1)])
+    (0..STEPS).map(move |step| TimeRange { from: at(step), until: at(step + 1) })
 }
 
 /// A histogram, or a line for each of several categories.
 fn stacked_bars(label: &str, categories: &[String], bars: &[StackedBar]) -> Option<String> {
-    let range = [bars.first()?.from, bars.last()?.until];
+    let range = TimeRange { from: bars.first()?.from, until: bars.last()?.until };
     let highest = bars.iter().flat_map(|bar| bar.heights.iter().copied()).reduce(f64::max)?;
     let line = |share: &dyn Fn(&StackedBar) -> f64| -> String {
         let width = (STEPS / bars.len()).max(1);
@@ -76,17 +79,17 @@ fn stacked_bars(label: &str, categories: &[String], bars: &[StackedBar]) -> Opti
 /// A line for each cumulative distribution.
 fn shares(label: &str, curves: &[Curve]) -> Option<String> {
     let times = || curves.iter().flat_map(|curve| &curve.points).map(|[time, _]| *time);
-    let range = [times().reduce(f64::min)?, times().reduce(f64::max)?];
+    let range = TimeRange { from: times().reduce(f64::min)?, until: times().reduce(f64::max)? };
     let line = |curve: &Curve| {
         let share =
             |until| curve.points.iter().rfind(|[time, _]| *time <= until).map_or(0.0, |[_, share]| *share);
-        (curve.name.clone(), steps(range).map(|[_, until]| bar(share(until))).collect())
+        (curve.name.clone(), steps(range).map(|step| bar(share(step.until))).collect())
     };
     Some(above_axis(curves.iter().map(line).collect(), label, range))
 }
 
 /// A line for each node, and a legend.
-fn lanes(label: &str, lanes: &[Lane], range: [f64; 2]) -> String {
+fn lanes(label: &str, lanes: &[Lane], range: TimeRange) -> String {
     let (mut lines, mut legend) = (Vec::new(), Vec::new());
     for lane in lanes {
         let symbols: Vec<_> = steps(range).map(|step| lane_symbol(lane, step)).collect();
@@ -100,7 +103,7 @@ fn lanes(label: &str, lanes: &[Lane], range: [f64; 2]) -> String {
 }
 
 /// The symbol for the most important state of a node in a period, and its meaning.
-fn lane_symbol(lane: &Lane, [from, until]: [f64; 2]) -> (char, &'static str) {
+fn lane_symbol(lane: &Lane, TimeRange { from, until }: TimeRange) -> (char, &'static str) {
     let states = lane.states.iter().filter(|state| state.from < until && state.until > from);
     let state = states.clone().max_by_key(|state| state.condition == NodeCondition::Leader);
     let is_dead =

@@ -5,6 +5,7 @@ use crate::detectors::{HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats
 use crate::engine::traits::Latency;
 use crate::faults::FaultConfig;
 use crate::topologies::DetectionModel;
+use crate::units::range::MinMax;
 use crate::units::time::Span;
 
 impl Scenario {
@@ -52,11 +53,11 @@ impl Scenario {
 
     /// The minimum and the maximum timeout: of the detector, or of a topology that detects failures itself (an election
     /// timeout, or the suspicion timeout after a failed probe).
-    pub fn timeout_range(&self) -> Option<(Span, Span)> {
+    pub fn timeout_range(&self) -> Option<MinMax<Span>> {
         match self.topology_model().detection {
-            DetectionModel::ElectionTimeout { min, max, .. } => Some((min, max)),
+            DetectionModel::ElectionTimeout { min, max, .. } => Some(MinMax { min, max }),
             DetectionModel::Probes { suspicion_timeout, .. } => Some(suspicion_timeout),
-            _ => self.detector_silence().map(|silence| (silence.min, silence.max)),
+            _ => self.detector_silence().map(|silence| MinMax { min: silence.min, max: silence.max }),
         }
     }
 }

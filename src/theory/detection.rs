@@ -1,5 +1,6 @@
 //! Claims about the time until the cluster declares a crashed node dead.
 
+use super::MinMeanMax;
 use super::claim::{ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit};
 use super::observer::Observer;
 use super::swim::ProbedMembers;
@@ -10,6 +11,7 @@ use crate::metrics::DetectedBy;
 use crate::metrics::Metric;
 use crate::scenario::Scenario;
 use crate::topologies::DetectionModel;
+use crate::units::range::MinMax;
 
 /// The minimum, the mean and the maximum detection time, or one claim that says why they are unknown.
 pub(super) fn detection_claims(scenario: &Scenario) -> Vec<TheoryClaim> {
@@ -28,7 +30,7 @@ pub(super) fn detection_claims(scenario: &Scenario) -> Vec<TheoryClaim> {
             swim::detection_claims(scenario, ProbedMembers { count: others, round_robin }, suspicion_timeout)
         }
         DetectionModel::ElectionTimeout { min, max, followers, also_probe } => {
-            leader::detection_claims(scenario, (min, max), (followers, also_probe))
+            leader::detection_claims(scenario, MinMax { min, max }, (followers, also_probe))
         }
         DetectionModel::Unknown(why) => Err(why.to_owned()),
     };
@@ -75,7 +77,7 @@ struct Decision {
     /// What it waits for.
     wait: &'static str,
     /// The minimum, mean and maximum wait; the maximum may be infinite.
-    wait_s: [f64; 3],
+    wait_s: MinMeanMax,
     /// Whether the mean detection time of one observer is exact for the cluster, or a limit. Otherwise, why it says nothing.
     mean: Result<fn(f64) -> PredictedValue, &'static str>,
 }
@@ -94,7 +96,7 @@ impl Decision {
             return Err("some votes may never arrive".to_owned());
         }
         let has_random_checks = matches!(scenario.detector.check, CheckSchedule::Scan { phase: None, .. });
-        let [min_latency, _, max_latency] = observer.latency;
+        let MinMeanMax { min: min_latency, max: max_latency, .. } = observer.latency;
         let detect_together = !independent_phases && !has_random_checks && min_latency == max_latency;
         let mean: Result<fn(f64) -> PredictedValue, _> = match (observer.trusts_living_nodes(), quorum) {
             // Long gaps between heartbeats have longer timeouts if they are announced.
@@ -105,21 +107,21 @@ impl Decision {
             (false, _) if observers == 1 => Ok(PredictedValue::AtLeast),
             _ => Err("each observer detects the crash at another time"),
         };
-        let wait_s = if quorum > 1 { observer.latency } else { [0.0; 3] };
+        let wait_s = if quorum > 1 { observer.latency } else { MinMeanMax::constant(0.0) };
         Ok(Decision { wait: "latency of a vote", wait_s, mean })
     }
 
     /// An observer reports the crash to another node after at most `max_wait` seconds.
     fn by_report(observer: &Observer<'_>, max_wait: f64) -> Decision {
-        let [min, mean, max] = observer.latency;
+        let MinMeanMax { min, mean, max } = observer.latency;
         if observer.loss > 0.0 {
             return Decision {
                 wait: "report",
-                wait_s: [min, mean, f64::INFINITY],
+                wait_s: MinMeanMax { min, mean, max: f64::INFINITY },
                 mean: Err("a report may be lost"),
             };
         }
-        let wait_s = [min, max_wait / 2.0 + mean, max_wait + max];
+        let wait_s = MinMeanMax { min, mean: max_wait / 2.0 + mean, max: max_wait + max };
         let mean: Result<fn(f64) -> PredictedValue, _> = match observer.trusts_living_nodes() {
             true => Ok(PredictedValue::Exactly),
             false => Err("a node may already be marked down when it crashes"),
@@ -129,7 +131,7 @@ impl Decision {
 
     fn claims(self, observer: &Observer<'_>) -> [TheoryClaim; 3] {
         let [earliest, mean, latest] = claims_without_values(DetectedBy::Authority);
-        let [min_wait, mean_wait, max_wait] = self.wait_s;
+        let MinMeanMax { min: min_wait, mean: mean_wait, max: max_wait } = self.wait_s;
         [
             if observer.trusts_living_nodes() {
                 earliest.with_sum(observer.earliest().plus(self.wait, min_wait), PredictedValue::AtLeast)

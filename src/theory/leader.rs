@@ -1,17 +1,19 @@
 //! When followers detect the crash of their leader.
 
+use super::MinMeanMax;
 use super::claim::{PredictedValue, TheoryClaim};
 use super::detection::claims_without_values;
 use super::latency_range;
 use super::sum::Sum;
 use crate::metrics::DetectedBy;
 use crate::scenario::Scenario;
+use crate::units::range::MinMax;
 use crate::units::time::Span;
 
 /// Claims for elections after a random timeout. The follower with the shortest timeout detects the crash first.
 pub(super) fn detection_claims(
     scenario: &Scenario,
-    (min_timeout, max_timeout): (Span, Span),
+    MinMax { min: min_timeout, max: max_timeout }: MinMax<Span>,
     (followers, also_probe): (u32, bool),
 ) -> Result<[TheoryClaim; 3], String> {
     let why = |text: &str| Err(text.to_owned());
@@ -25,7 +27,7 @@ pub(super) fn detection_claims(
     if !schedule.is_fixed_rate_in_random_phase() {
         return why("the leader does not send heartbeats at a fixed interval");
     }
-    let [min_latency, latency, max_latency] = latency_range(scenario);
+    let MinMeanMax { min: min_latency, mean: latency, max: max_latency } = latency_range(scenario);
     let [min_timeout, max_timeout, interval] =
         [min_timeout, max_timeout, schedule.interval].map(Span::seconds);
     let [earliest, mean, latest] = claims_without_values(DetectedBy::First);

@@ -42,7 +42,7 @@ pub(super) fn messages_per_second(scenario: &Scenario, up_share: f64) -> TheoryC
         // Some messages of the first and the last interval are not counted.
         tolerance: members * per_member / counted_s,
         ..claim.with_value(
-            format!("members × messages per member / {}", gap.name),
+            format!("members × messages per member / {}", gap.name()),
             numbers,
             value(members * per_member / gap.mean),
         )

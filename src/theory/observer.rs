@@ -1,5 +1,6 @@
 //! When an observer suspects a node that has stopped sending heartbeats.
 
+use super::MinMeanMax;
 use super::heartbeat_gap::HeartbeatGap;
 use super::sum::Sum;
 use super::timeout::TimeoutModel;
@@ -21,7 +22,7 @@ pub(super) struct Observer<'a> {
     scenario: &'a Scenario,
     pub(super) timeout: TimeoutModel,
     /// The minimum, mean and maximum latency.
-    pub(super) latency: [f64; 3],
+    pub(super) latency: MinMeanMax,
     /// The time between two heartbeats.
     pub(super) gap: HeartbeatGap,
     /// The time between two checks; 0 if a timer expires exactly at the deadline.
@@ -58,7 +59,7 @@ impl Observer<'_> {
     /// Why the network prevents a formula, if it does.
     fn network_obstacle(&self) -> Option<&'static str> {
         let (network, detector) = (&self.scenario.network, &self.scenario.detector);
-        let [min_latency, mean_latency, max_latency] = self.latency;
+        let MinMeanMax { min: min_latency, mean: mean_latency, max: max_latency } = self.latency;
         let is_tcp = network.default.transport() != Transport::Udp;
         if !network.links.is_empty() {
             Some("links differ")
@@ -85,13 +86,13 @@ impl Observer<'_> {
     fn detector_obstacle(&self) -> Option<&'static str> {
         let scenario = self.scenario;
         let detector = scenario.detector.kind.implementation();
-        let [min_latency, _, max_latency] = self.latency;
+        let MinMeanMax { min: min_latency, max: max_latency, .. } = self.latency;
         let varies = self.loss > 0.0 || min_latency < max_latency;
         let probe_timeout = scenario.heartbeat_timing().probe_timeout;
         let is_planned = |fault: &FaultConfig| fault.crash_profile().start_window.seconds() < self.gap.mean;
         if scenario.topology_properties().capacity.is_some() {
             Some("heartbeats wait in a queue")
-        } else if detector.learns() && (varies || self.gap.name != "interval") {
+        } else if detector.learns() && (varies || !self.gap.is_interval) {
             Some("the detector learns its timeout from the heartbeats")
         } else if probe_timeout.is_some_and(|timeout| 2.0 * max_latency > timeout.seconds()) {
             Some("a reply may arrive after the probe timeout")
@@ -99,7 +100,7 @@ impl Observer<'_> {
             Some("the latency of a probe also delays its reply")
         } else if scenario.topology_model().heartbeat_schedule.phase == Phase::Aligned {
             Some("all nodes send heartbeats at the same time")
-        } else if self.gap.name != "interval" && scenario.faults.iter().any(is_planned) {
+        } else if !self.gap.is_interval && scenario.faults.iter().any(is_planned) {
             Some("crashes come at planned times, so the age of the last heartbeat is not random")
         } else {
             None
@@ -136,31 +137,31 @@ impl Observer<'_> {
     /// Whether heartbeats are neither lost nor so late that a living node is suspected.
     pub(super) fn trusts_living_nodes(&self) -> bool {
         const ROUNDING_ERROR: f64 = 1e-9;
-        self.loss == 0.0 && self.earliest().value + ROUNDING_ERROR >= self.latency[2]
+        self.loss == 0.0 && self.earliest().value + ROUNDING_ERROR >= self.latency.max
     }
 
     /// The minimum, mean and maximum of the latency term.
-    fn latency_term(&self) -> [f64; 3] {
-        let [min, mean, max] = self.latency;
+    fn latency_term(&self) -> MinMeanMax {
+        let MinMeanMax { min, mean, max } = self.latency;
         match self.timeout.latency_sign {
-            0.0 => [0.0; 3],
-            1.0 => [min, mean, max],
-            _ => [-max, -mean, -min],
+            0.0 => MinMeanMax::constant(0.0),
+            1.0 => MinMeanMax { min, mean, max },
+            _ => MinMeanMax { min: -max, mean: -mean, max: -min },
         }
     }
 
     /// The minimum detection time of a node that was trusted when it crashed.
     pub(super) fn earliest(&self) -> Sum {
         Sum::of(&self.timeout.formula, self.timeout.min)
-            .plus("latency", self.latency_term()[0])
-            .minus(self.gap.name, self.gap.max)
+            .plus("latency", self.latency_term().min)
+            .minus(self.gap.name(), self.gap.max)
             .plus("confirmation", self.confirmation)
     }
 
     /// The maximum detection time.
     pub(super) fn latest(&self) -> Sum {
         Sum::of(&self.timeout.formula, self.timeout.max)
-            .plus("latency", self.latency_term()[2])
+            .plus("latency", self.latency_term().max)
             .plus("check interval", self.check_interval)
             .plus("confirmation", self.confirmation)
     }
@@ -168,7 +169,7 @@ impl Observer<'_> {
     /// The share of heartbeats that are as good as lost, because their timeout has expired when they arrive.
     fn expired_share(&self) -> f64 {
         let can_expire = self.scenario.detector.timestamp == HeartbeatTimestamp::Sent
-            && self.latency[2] > self.timeout.min;
+            && self.latency.max > self.timeout.min;
         if can_expire { self.scenario.network.default.latency.tail(self.timeout.min) } else { 0.0 }
     }
 
@@ -191,7 +192,7 @@ impl Observer<'_> {
     /// The mean detection time, or why it is not known. It is a lower limit if nodes may already be marked down when they
     /// crash, because their detection time is zero and not negative.
     pub(super) fn mean(&self) -> Result<Sum, String> {
-        let age = if self.gap.name == "interval" { "interval / 2" } else { "mean age of the last heartbeat" };
+        let age = if self.gap.is_interval { "interval / 2" } else { "mean age of the last heartbeat" };
         let is_memoryless = self.scenario.detector.kind.implementation().resets_on_reply()
             && self.scenario.network.default.bursts.is_none()
             && !self.scenario.verdict.policy.is_some_and(|policy| policy.requires_recovery());
@@ -207,7 +208,7 @@ impl Observer<'_> {
             None => ("check interval / 2", self.check_interval / 2.0),
         };
         Ok(Sum::of(&self.timeout.formula, f64::midpoint(self.timeout.min, self.timeout.max))
-            .plus("latency", self.latency_term()[1])
+            .plus("latency", self.latency_term().mean)
             .minus(age, self.gap.mean_age)
             .minus("interval × loss / (1 − loss)", self.gap.mean * loss / (1.0 - loss))
             .plus(check, wait)

@@ -7,6 +7,7 @@ use super::observer::Observer;
 use crate::metrics::DetectedBy;
 use crate::scenario::Scenario;
 use crate::topologies::DetectionModel;
+use crate::units::range::MinMax;
 use crate::units::time::Span;
 
 /// The detection time and the traffic of a scenario.
@@ -44,10 +45,10 @@ impl Prediction {
 
 /// The minimum and maximum time from the last heartbeat to the suspicion. If probes are counted, it includes the time until
 /// the last one has failed.
-pub fn timeout_range(scenario: &Scenario) -> Option<(Span, Span)> {
+pub fn timeout_range(scenario: &Scenario) -> Option<MinMax<Span>> {
     match (scenario.topology_model().detection, Observer::of(scenario)) {
         (DetectionModel::Observers { .. }, Ok(Observer { timeout, .. })) => {
-            Some((Span::from_seconds(timeout.min), Span::from_seconds(timeout.max)))
+            Some(MinMax { min: Span::from_seconds(timeout.min), max: Span::from_seconds(timeout.max) })
         }
         _ => scenario.timeout_range(),
     }

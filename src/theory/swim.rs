@@ -1,5 +1,6 @@
 //! The detection time where members probe each other, as in SWIM.
 
+use super::MinMeanMax;
 use super::claim::{PredictedValue, TheoryClaim};
 use super::detection::claims_without_values;
 use super::sum::Sum;
@@ -8,6 +9,7 @@ use crate::engine::network::Transport;
 use crate::faults::FaultConfig;
 use crate::metrics::DetectedBy;
 use crate::scenario::Scenario;
+use crate::units::range::MinMax;
 use crate::units::time::Span;
 
 /// The members that each member probes.
@@ -22,7 +24,7 @@ pub(super) struct ProbedMembers {
 pub(super) fn detection_claims(
     scenario: &Scenario,
     probed: ProbedMembers,
-    (min_suspicion, max_suspicion): (Span, Span),
+    MinMax { min: min_suspicion, max: max_suspicion }: MinMax<Span>,
 ) -> Result<[TheoryClaim; 3], String> {
     if probed.count == 0 {
         return Err("there is no other member to probe it".to_owned());
@@ -31,7 +33,7 @@ pub(super) fn detection_claims(
         return Err(why);
     }
     let interval = scenario.topology_model().heartbeat_schedule.interval.seconds();
-    let [_, latency, max_latency] = latency_range(scenario);
+    let MinMeanMax { mean: latency, max: max_latency, .. } = latency_range(scenario);
     let events =
         |fault: &FaultConfig| fault.implementation().expected_events(&scenario.cluster(), scenario.duration);
     let crashes = scenario.faults.iter().map(events).sum::<f64>() / 2.0;
@@ -57,7 +59,7 @@ fn obstacle(scenario: &Scenario, latest: f64) -> Option<String> {
         |fault: &&FaultConfig| !fault.is_crash() || fault.crash_profile().refuses_connections;
     if network.can_lose_messages() {
         Some("with packet loss, a node may be suspected before it crashes".to_owned())
-    } else if 2.0 * latency_range(scenario)[2] > scenario.heartbeat_timing().interval.seconds() {
+    } else if 2.0 * latency_range(scenario).max > scenario.heartbeat_timing().interval.seconds() {
         Some(
             "a reply may take longer than an interval, so a node may be suspected before it crashes"
                 .to_owned(),

@@ -1,5 +1,6 @@
 //! The time without heartbeats after which an observer suspects a node.
 
+use super::MinMeanMax;
 use super::latency_range;
 use crate::detectors::{DetectorKind, SilenceBeforeSuspicion, SilenceStart};
 use crate::engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
@@ -67,7 +68,7 @@ impl TimeoutModel {
         if let WaitsFor::ReplyTimeout(_) = scenario.topology_model().next_heartbeat_waits_for {
             return Err("the next probe always waits for the probe timeout".to_owned());
         }
-        let [min_latency, latency, max_latency] = latency_range(scenario);
+        let MinMeanMax { min: min_latency, mean: latency, max: max_latency } = latency_range(scenario);
         if is_refused && (!scenario.faults.iter().all(refuses) || min_latency < max_latency) {
             return Err("a refused connection is noticed sooner than a missing reply".to_owned());
         }

@@ -178,7 +178,7 @@ fn obstacle(scenario: &Scenario, observer: &Observer<'_>) -> Option<&'static str
         Some("losses come in bursts that affect other messages, too")
     } else if observer.wait_after_tick().is_some() {
         Some("ticks and checks happen at fixed times")
-    } else if counts_from_sending && observer.latency[2] > observer.timeout.min {
+    } else if counts_from_sending && observer.latency.max > observer.timeout.min {
         Some("a heartbeat may arrive after its timeout")
     } else if observer.timeout.max > MAX_INTERVALS * observer.gap.mean {
         Some("the timeout is longer than 1000 intervals")

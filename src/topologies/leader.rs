@@ -21,6 +21,7 @@ mod tests;
 
 use serde::{Deserialize, Serialize};
 
+use crate::units::range::MinMax;
 use super::{
     Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel,
     TopologyReadContext, TrafficPattern,
@@ -41,7 +42,7 @@ crate::table! {
         #[serde(flatten)]
         heartbeat_schedule: HeartbeatSchedule => context.schedule_with_default_interval(Span::from_millis(50)),
         /// The minimum and the maximum time that a follower waits for a heartbeat. The minimum must exceed `interval`.
-        election_timeout: [Span; 2] = default(DEFAULT_ELECTION_TIMEOUT).above(0),
+        election_timeout: MinMax<Span> = default(DEFAULT_ELECTION_TIMEOUT).above(0),
         /// Whether a node asks for votes before it starts a new term.
         pub pre_vote: bool = default(false),
         /// Whether a leader steps down if no majority replies within the minimum timeout.
@@ -66,7 +67,7 @@ impl Keyword for HeartbeatSenders {}
 
 /// At least three intervals, and twice as much for the maximum, are usual. If the minimum is close to the interval,
 /// there are unnecessary elections. If the range is narrow, several candidates start at once and split the votes.
-const DEFAULT_ELECTION_TIMEOUT: [Span; 2] = [Span::from_millis(150), Span::from_millis(300)];
+const DEFAULT_ELECTION_TIMEOUT: MinMax<Span> = MinMax { min: Span::from_millis(150), max: Span::from_millis(300) };
 
 /// The messages. The number is the term of the sender, unless stated otherwise.
 #[derive(Clone, Copy, Debug)]
@@ -109,7 +110,7 @@ const BYTES_PER_NODE: u64 = 8;
 
 impl Leader {
     fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
-        let ([min, max], interval) = (self.election_timeout, self.heartbeat_schedule.interval);
+        let (MinMax { min, max }, interval) = (self.election_timeout, self.heartbeat_schedule.interval);
         if min > max {
             let reason = format!("the minimum election timeout {min} is longer than the maximum {max}");
             table.report("election_timeout", reason, "write the shorter one first");
@@ -204,7 +205,7 @@ impl Topology for Leader {
 
     fn start(&self, context: &mut impl Context<Self>) -> MemberState {
         let now = context.now();
-        let [_, max] = self.election_timeout;
+        let max = self.election_timeout.max;
         // Raft stores the term and the vote on disk. Here a restarted member knows neither. So it does not vote until
         // any election in which it may have voted is over. In this time, it treats each new term as if it had voted in it.
         let abstains_until = if now == Time::ZERO { now } else { now + max };
@@ -319,7 +320,7 @@ impl Topology for Leader {
 impl Predictable for Leader {
     fn model(&self, cluster: Cluster) -> TopologyModel {
         let cost = self.cost(cluster);
-        let [min, max] = self.election_timeout;
+        let MinMax { min, max } = self.election_timeout;
         let on_events = match self.heartbeats {
             HeartbeatSenders::Leader => {
                 EventTraffic::Other("elections cause messages, and there are no heartbeats without a leader")
@@ -355,7 +356,7 @@ impl Leader {
         };
         // The random election timeout starts again with each message of the leader. Often it then ends before the
         // timer that is set, and needs a new one.
-        let [min, _] = self.election_timeout;
+        let min = self.election_timeout.min;
         let checks = (1.5 * self.heartbeat_schedule.interval.seconds() / min.seconds()).min(1.0);
         Cost {
             messages: 2.0 * heartbeats,

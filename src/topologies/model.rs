@@ -3,6 +3,7 @@
 
 use super::HeartbeatSchedule;
 use crate::engine::cluster::Cluster;
+use crate::units::range::MinMax;
 use crate::units::time::Span;
 
 /// A topology whose cost and detection time can be predicted.
@@ -23,7 +24,7 @@ pub struct TopologyModel {
     /// How long an observer waits for a reply, if heartbeats are replies.
     pub probe_timeout: Option<Span>,
     /// The minimum and the maximum interval, if each heartbeat announces when the next one follows.
-    pub announced_interval: Option<(Span, Span)>,
+    pub announced_interval: Option<MinMax<Span>>,
     /// What the next heartbeat waits for with `schedule = "fixed-delay"`.
     pub next_heartbeat_waits_for: WaitsFor,
     /// How the messages arise.
@@ -164,7 +165,7 @@ pub enum DetectionModel {
         /// Whether a member probes all others once before it repeats one.
         round_robin: bool,
         /// The minimum and the maximum duration of a suspicion.
-        suspicion_timeout: (Span, Span),
+        suspicion_timeout: MinMax<Span>,
     },
     /// Each follower waits for the leader for a random time, then starts an election.
     ElectionTimeout {

@@ -22,6 +22,7 @@ mod timing;
 
 use serde::{Deserialize, Serialize};
 
+use crate::units::range::MinMax;
 use super::{
     Cost, DetectionModel, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel, TopologyReadContext,
     TrafficPattern,
@@ -275,7 +276,7 @@ impl Predictable for Swim {
             detection: DetectionModel::Probes {
                 others: cluster.members.saturating_sub(1),
                 round_robin: self.order == ProbeOrder::Shuffled,
-                suspicion_timeout: (min, max),
+                suspicion_timeout: MinMax { min, max },
             },
             no_false_positive_formula: "SWIM has its own failure detection",
             ..TopologyModel::new(self.heartbeat_schedule, cost)

@@ -8,6 +8,7 @@ use crate::metrics::{CrashDuration, DetectedBy, RunRecord, Statistic};
 use crate::scenario::Scenario;
 use crate::statistics::{self, observations_to_bound};
 use crate::topologies::{DetectionModel, TopologyModel};
+use crate::units::range::MinMax;
 
 /// Gossip is simulated with at most this many members, because its cost grows with the square of their number.
 const MAX_GOSSIP_MEMBERS: u32 = 50;
@@ -82,17 +83,25 @@ pub(super) fn calculated(
         DetectionModel::Probes { .. } | DetectionModel::Unknown(_) => timeout += 5.0 * watch.gap,
     }
     let gap = watch.mean_gap;
-    let latencies =
-        if watch.starts_on_arrival { &latency.ranges[..] } else { &[([0.0, 2.0 * message], 1.0)] };
-    let [low, high] = [0, 1].map(|end| {
+    let latencies = if watch.starts_on_arrival {
+        &latency.ranges[..]
+    } else {
+        &[(MinMax { min: 0.0, max: 2.0 * message }, 1.0)]
+    };
+    let ends: [fn(&MinMax) -> f64; 2] = [|range| range.min, |range| range.max];
+    let [low, high] = ends.map(|end| {
         let later_than = |time: f64| {
-            let of_range = |(range, share): &([f64; 2], f64)| {
-                share * sum_below(timeout + wait + range[end] - time, gap, wait)
+            let of_range = |(range, share): &(MinMax, f64)| {
+                share * sum_below(timeout + wait + end(range) - time, gap, wait)
             };
             fewer_succeed(order, latencies.iter().map(of_range).sum())
         };
-        let longest = latencies.iter().map(|(range, _)| range[end]).fold(0.0, f64::max);
-        statistic(goal.statistic, later_than, [(timeout - gap).max(0.0), timeout + wait + longest])
+        let longest = latencies.iter().map(|(range, _)| end(range)).fold(0.0, f64::max);
+        statistic(
+            goal.statistic,
+            later_than,
+            MinMax { min: (timeout - gap).max(0.0), max: timeout + wait + longest },
+        )
     });
     Bounds { low, value: f64::midpoint(low, high), high }
 }
@@ -122,7 +131,11 @@ fn fewer_succeed((needed, all): (u32, u32), failure: f64) -> f64 {
 }
 
 /// A statistic of a time in a range, from the probability that it is later than a given one.
-fn statistic(statistic: Statistic, later_than: impl Fn(f64) -> f64, [mut low, mut high]: [f64; 2]) -> f64 {
+fn statistic(
+    statistic: Statistic,
+    later_than: impl Fn(f64) -> f64,
+    MinMax { min: mut low, max: mut high }: MinMax,
+) -> f64 {
     const STEPS: u32 = 200;
     match statistic {
         Statistic::Quantile(1.0) => high,

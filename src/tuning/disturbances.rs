@@ -10,6 +10,7 @@ use crate::logs::ReplayKind;
 use crate::scenario::{DeliveryConfig, Scenario};
 use crate::statistics;
 use crate::units::numbers::{percent, short_duration, sort_by_number};
+use crate::units::range::MinMax;
 use crate::units::time::Span;
 
 /// An event is rare if its log has at most this many that are about as long, or longer.
@@ -47,8 +48,16 @@ pub(super) struct Source {
     pub is_rare: bool,
     pub affects_members: bool,
     pub affects_monitors: bool,
-    /// The lengths, longest first. Each has the sums of rate and of rate × length for itself and all longer ones.
-    lengths: Vec<[f64; 3]>,
+    /// The lengths, longest first.
+    lengths: Vec<LongerEvents>,
+}
+
+/// The events that last at least `length`: the sum of their rates, and of rate × length.
+#[derive(Clone, Copy, Default)]
+struct LongerEvents {
+    length: f64,
+    rate: f64,
+    time: f64,
 }
 
 /// A part of a log with much more packet loss than the rest.
@@ -68,7 +77,7 @@ pub(super) struct Latencies {
     /// Equally likely latencies.
     pub typical: [f64; 8],
     /// Ranges of the latency, with their probabilities.
-    pub ranges: Vec<([f64; 2], f64)>,
+    pub ranges: Vec<(MinMax, f64)>,
     /// The latencies of slow replies, longest first, with the share of messages that are at least as slow.
     slow: Vec<(f64, f64)>,
 }
@@ -160,7 +169,7 @@ impl Disturbances {
         let lengths = timing.duration().unwrap_or(LatencyDistribution::constant(scenario.duration));
         let lengths = ranges(&lengths, 0.99)
             .into_iter()
-            .map(|([_, length], part)| (length, part * share / period.seconds()));
+            .map(|(MinMax { max: length, .. }, part)| (length, part * share / period.seconds()));
         let is_pause = matches!(fault, FaultConfig::Pause(_));
         self.sources.push(Source {
             affects_members: affected > 0,
@@ -225,11 +234,11 @@ fn describe(event: &ReplayEvent) -> String {
 
 /// Divides a distribution into ranges with their probabilities. Each leaves this share of the rest to the following ones,
 /// until one in a billion values is left.
-fn ranges(distribution: &LatencyDistribution, rest: f64) -> Vec<([f64; 2], f64)> {
+fn ranges(distribution: &LatencyDistribution, rest: f64) -> Vec<(MinMax, f64)> {
     let (mut ranges, mut tail, mut from) = (Vec::new(), 1.0, distribution.quantile(0.0));
     while tail > 1e-9 {
         let until = distribution.quantile(1.0 - tail * rest).min(Span::LONGEST.seconds());
-        ranges.push(([from, until], tail * (1.0 - rest)));
+        ranges.push((MinMax { min: from, max: until }, tail * (1.0 - rest)));
         (tail, from) = (tail * rest, until);
     }
     ranges
@@ -240,8 +249,8 @@ impl Source {
     fn new(name: String, is_pause: bool, lengths: impl Iterator<Item = (f64, f64)>) -> Source {
         let mut lengths: Vec<(f64, f64)> = lengths.collect();
         sort_by_number(&mut lengths, |length| -length.0);
-        let sums = lengths.into_iter().scan([0.0; 3], |sums, (length, rate)| {
-            *sums = [length, sums[1] + rate, sums[2] + rate * length];
+        let sums = lengths.into_iter().scan(LongerEvents::default(), |sums, (length, rate)| {
+            *sums = LongerEvents { length, rate: sums.rate + rate, time: sums.time + rate * length };
             Some(*sums)
         });
         Source {
@@ -261,13 +270,13 @@ impl Source {
 
     /// The probability that one event covers a given time span of this length: the sum of rate × (length − span).
     pub(super) fn covers(&self, span: f64) -> f64 {
-        let longer = self.lengths.partition_point(|[length, ..]| *length > span);
-        self.lengths[..longer].last().map_or(0.0, |[_, rate, time]| (time - rate * span).max(0.0))
+        let longer = self.lengths.partition_point(|events| events.length > span);
+        self.lengths[..longer].last().map_or(0.0, |events| (events.time - events.rate * span).max(0.0))
     }
 
     /// The length of the longest event.
     pub(super) fn longest(&self) -> f64 {
-        self.lengths.first().map_or(0.0, |[length, ..]| *length)
+        self.lengths.first().map_or(0.0, |events| events.length)
     }
 }
 
@@ -287,7 +296,7 @@ impl Latencies {
         let size_class = |(latency, _): &(f64, f64)| (4.0 * libm::log2(*latency)).floor();
         for similar in slow.chunk_by(|one, other| size_class(one) == size_class(other)) {
             ranges.push((
-                [similar[similar.len() - 1].0, similar[0].0],
+                MinMax { min: similar[similar.len() - 1].0, max: similar[0].0 },
                 similar.iter().map(|(_, share)| share).sum(),
             ));
         }

@@ -9,6 +9,7 @@ use crate::engine::network::Transport;
 use crate::scenario::Scenario;
 use crate::topologies::{DetectionModel, IntervalMode, Phase, TopologyConfig};
 use crate::units::numbers::sort_by_number;
+use crate::units::range::MinMax;
 
 /// The 95 % interval of the rate of an event that occurred once, relative to the observed rate.
 const ONCE: Bounds = Bounds { low: 0.0253, value: 1.0, high: 5.572 };
@@ -105,7 +106,7 @@ impl Risks {
                 }
                 exposure(watch, others, 0.0)
             }
-            DetectionModel::Probes { suspicion_timeout: (min, max), .. } => {
+            DetectionModel::Probes { suspicion_timeout: MinMax { min, max }, .. } => {
                 // A refutation needs about an interval to spread.
                 risks.exposures.push(exposure(watch, members, watch.gap));
                 // An isolated member suspects one member after the other, more slowly with Lifeguard. Nobody confirms
@@ -264,7 +265,7 @@ fn longest_latency(scenario: &Scenario) -> Option<f64> {
     const MAX_LOAD: f64 = 0.8;
     let topology = scenario.topology_model();
     let schedule = topology.heartbeat_schedule;
-    let (shortest, longest) = schedule.interval_range();
+    let MinMax { min: shortest, max: longest } = schedule.interval_range();
     let jitter =
         if schedule.schedule == IntervalMode::FixedRate { (longest - shortest).seconds() } else { 0.0 };
     let Some(capacity) = scenario.topology_properties().capacity else { return Some(jitter) };

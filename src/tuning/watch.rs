@@ -12,6 +12,7 @@ use crate::engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
 use crate::engine::traits::MissedTimers;
 use crate::scenario::Scenario;
 use crate::topologies::{DetectionModel, IntervalMode, WaitsFor};
+use crate::units::range::MinMax;
 use crate::units::time::Span;
 
 /// Real timers are not exact. A heartbeat counts only if it is due this share of the interval before the deadline.
@@ -52,7 +53,7 @@ impl Watch {
         let interval = schedule.interval.seconds();
         let detector = scenario.detector.kind.implementation();
         let is_fixed_delay = schedule.schedule == IntervalMode::FixedDelay;
-        let longest = if is_fixed_delay { schedule.interval_range().1.seconds() } else { interval };
+        let longest = if is_fixed_delay { schedule.interval_range().max.seconds() } else { interval };
         let (gap, retry_gap) = match (topology.next_heartbeat_waits_for, topology.probe_timeout) {
             _ if !is_fixed_delay => (interval, interval),
             (WaitsFor::Reply(timeout), None) => (longest, timeout.seconds()),
@@ -80,7 +81,7 @@ impl Watch {
             starts_on_arrival: scenario.detector.timestamp != HeartbeatTimestamp::Sent
                 && !detector.counts_probes(),
         };
-        if let DetectionModel::Probes { suspicion_timeout: (min, _), .. } = topology.detection {
+        if let DetectionModel::Probes { suspicion_timeout: MinMax { min, .. }, .. } = topology.detection {
             return Some(Watch {
                 nominal_timeout: min,
                 timeout: interval + min.seconds(),

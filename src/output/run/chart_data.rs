@@ -4,11 +4,12 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use crate::engine::outcome::run_outcome::{Cause, WrongOpinion, WrongOpinionEnd};
+use crate::engine::outcome::run_outcome::{Cause, WrongOpinion};
 use crate::metrics::RunRecord;
 use crate::runner::RunSink;
 use crate::scenario::Scenario;
-use crate::units::time::{Span, Time};
+use crate::units::range::TimeRange;
+use crate::units::time::Span;
 
 /// Wrong opinions and messages of several runs per time bin.
 #[derive(Clone, Debug, PartialEq)]
@@ -58,7 +59,7 @@ impl ChartData {
         }
     }
 
-    fn add_wrong_opinion(&mut self, (start, end): (Time, Time), ending: WrongOpinionEnd, cause: Cause) {
+    fn add_wrong_opinion(&mut self, &WrongOpinion { start, end, ending, cause, .. }: &WrongOpinion) {
         let last = self.wrong_opinions.len() - 1;
         let bin = (start.since_start().nanos() / self.bin_width.nanos()) as usize;
         self.wrong_opinions[bin.min(last)][cause as usize] += 1;
@@ -83,13 +84,14 @@ impl ChartData {
     }
 
     /// The bins that count, with their numbers, and with their start and end in seconds.
-    pub(in crate::output) fn bins(&self) -> impl Iterator<Item = (usize, [f64; 2])> {
+    pub(in crate::output) fn bins(&self) -> impl Iterator<Item = (usize, TimeRange)> {
         let ends = |number: usize| {
             let begin = self.bin_width.times(number as u64);
-            [begin.max(self.from), (begin + self.bin_width).min(self.duration)]
+            TimeRange { from: begin.max(self.from), until: (begin + self.bin_width).min(self.duration) }
         };
         let all = (0..self.wrong_opinions.len()).map(move |number| (number, ends(number)));
-        all.filter(|(_, [from, until])| from < until).map(|(number, ends)| (number, ends.map(Span::seconds)))
+        all.filter(|(_, bin)| bin.from < bin.until)
+            .map(|(number, bin)| (number, TimeRange { from: bin.from.seconds(), until: bin.until.seconds() }))
     }
 
     /// The number of wrong opinions whose start is known.
@@ -105,8 +107,8 @@ impl ChartData {
 
 impl RunSink for ChartData {
     fn add(&mut self, record: &RunRecord) -> io::Result<()> {
-        for WrongOpinion { start, end, ending, cause, .. } in &record.outcome.wrong_opinions {
-            self.add_wrong_opinion((*start, *end), *ending, *cause);
+        for wrong_opinion in &record.outcome.wrong_opinions {
+            self.add_wrong_opinion(wrong_opinion);
         }
 
         self.add_messages(&record.traffic.by_second);

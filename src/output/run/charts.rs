@@ -8,6 +8,7 @@ use crate::output::charts::{differ, number_axis, round_for_chart, share_axis, ti
 use crate::report::chart::{Chart, Curve, Drawing, StackedBar};
 use crate::statistics::PooledSamples;
 use crate::units::numbers::{counted, format_number, percent, short_duration, short_number};
+use crate::units::range::TimeRange;
 
 impl RunReport<'_> {
     /// The detection times, sorted. Those of undetected crashes are infinite.
@@ -93,7 +94,7 @@ impl RunReport<'_> {
             .filter(|count| *count == self.total(Metric::WrongOpinions))?;
         let occurs = |cause: &usize| data.wrong_opinions.iter().any(|bin| bin[*cause] > 0);
         let causes: Vec<usize> = (0..WRONG_OPINION_CAUSES.len()).filter(occurs).collect();
-        let bar = |(bin, [from, until]): (usize, [f64; 2])| StackedBar {
+        let bar = |(bin, TimeRange { from, until }): (usize, TimeRange)| StackedBar {
             from,
             until,
             heights: causes.iter().map(|cause| data.wrong_opinions[bin][*cause] as f64).collect(),
@@ -155,7 +156,7 @@ impl RunReport<'_> {
 
     /// The messages over time, if they were counted per second.
     pub(super) fn messages_over_time(&self) -> Option<Chart> {
-        let bar = |(bin, [from, until]): (usize, [f64; 2])| {
+        let bar = |(bin, TimeRange { from, until }): (usize, TimeRange)| {
             let rate = |count: &u64| round_for_chart(*count as f64 / (until - from) / self.runs());
             StackedBar { from, until, heights: self.chart_data.messages[bin].iter().map(rate).collect() }
         };

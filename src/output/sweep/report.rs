@@ -10,7 +10,7 @@ use crate::output::charts::{
     finite_interval, is_bound, number_axis, plotted_value, round_for_chart, time_axis, value_or_limit,
 };
 use crate::output::setup::{author_notes, list_text};
-use crate::report::chart::{CategoryAxis, Chart, Curve, Drawing, HeatmapCell};
+use crate::report::chart::{BandPoint, CategoryAxis, Chart, Curve, Drawing, HeatmapCell};
 use crate::report::{Block, Report, Section};
 use crate::runner::Experiment;
 use crate::scenario::Scenario;
@@ -216,9 +216,11 @@ fn curves(
                 curve.upper_limits.push(point);
             } else {
                 curve.points.push(point);
-                curve
-                    .band
-                    .extend(finite_interval(estimate.interval).map(|[low, high]| [point[0], low, high]));
+                curve.band.extend(finite_interval(estimate.interval).map(|range| BandPoint {
+                    x: point[0],
+                    low: range.min,
+                    high: range.max,
+                }));
             }
         }
         curve

@@ -10,20 +10,21 @@ use crate::engine::traits::{Degradation, DegradedLinks, ElectionRole, FaultEffec
 use crate::report::chart::NodeCondition;
 use crate::scenario::Scenario;
 use crate::units::numbers::format_number;
+use crate::units::range::TimeRange;
 use crate::units::time::Time;
 
 /// A period of time in which a value applied.
 #[derive(Clone, Debug, PartialEq)]
-pub(in crate::output) struct TimeRange<X> {
+pub(in crate::output) struct Lasting<X> {
     pub(in crate::output) from: Time,
     pub(in crate::output) until: Time,
     pub(in crate::output) value: X,
 }
 
-impl<X> TimeRange<X> {
+impl<X> Lasting<X> {
     /// The start and the end in seconds.
-    pub(super) fn seconds(&self) -> [f64; 2] {
-        [self.from, self.until].map(|time| time.since_start().seconds())
+    pub(super) fn seconds(&self) -> TimeRange {
+        TimeRange { from: self.from.seconds(), until: self.until.seconds() }
     }
 }
 
@@ -39,13 +40,13 @@ pub(in crate::output) struct NodeProblem {
 #[derive(Debug, Default)]
 pub(in crate::output) struct NodeHistories {
     /// The problems of the requested nodes.
-    pub(in crate::output) problems: Vec<TimeRange<NodeProblem>>,
+    pub(in crate::output) problems: Vec<Lasting<NodeProblem>>,
     /// The opinions that a node is suspected or dead.
-    pub(in crate::output) opinions: Vec<TimeRange<OpinionChange>>,
+    pub(in crate::output) opinions: Vec<Lasting<OpinionChange>>,
     /// The periods in which an observer had declared a subject dead for the cluster.
-    pub(super) verdicts: Vec<TimeRange<Pair>>,
+    pub(super) verdicts: Vec<Lasting<Pair>>,
     /// The periods in which a node was the leader.
-    pub(in crate::output) leadership: Vec<TimeRange<NodeId>>,
+    pub(in crate::output) leadership: Vec<Lasting<NodeId>>,
 }
 
 impl NodeHistories {
@@ -54,24 +55,24 @@ impl NodeHistories {
         scenario: &Scenario,
         event_log: &RecordedEvents,
         nodes: &BTreeSet<NodeId>,
-        window: (Time, Time),
+        window: TimeRange<Time>,
     ) -> NodeHistories {
         let cluster = scenario.cluster();
         let mut histories = NodeHistories::default();
-        for Period { event, from, until } in event_log.periods(window.1) {
-            let from = from.max(window.0);
+        for Period { event, from, until } in event_log.periods(window.until) {
+            let from = from.max(window.from);
             match event {
                 Event::FaultStarted(fault) => {
                     let (condition, note) = describe(&fault.effect);
                     for node in affected_nodes(&fault, nodes, cluster) {
                         let value = NodeProblem { node, condition, note: note.clone() };
-                        histories.problems.push(TimeRange { from, until, value });
+                        histories.problems.push(Lasting { from, until, value });
                     }
                 }
-                Event::OpinionChanged(value) => histories.opinions.push(TimeRange { from, until, value }),
-                Event::DeclaredDead(value) => histories.verdicts.push(TimeRange { from, until, value }),
+                Event::OpinionChanged(value) => histories.opinions.push(Lasting { from, until, value }),
+                Event::DeclaredDead(value) => histories.verdicts.push(Lasting { from, until, value }),
                 Event::ElectionRoleChanged { node: value, role: ElectionRole::Leader } => {
-                    histories.leadership.push(TimeRange { from, until, value });
+                    histories.leadership.push(Lasting { from, until, value });
                 }
                 _ => (),
             }

@@ -18,7 +18,7 @@ fn lanes_of(text: &str) -> Vec<Lane> {
     let scenario = scenario(text);
     let timeline =
         Timeline::simulate(&scenario, &[], &RunControl::default()).ok().flatten().expect("a timeline");
-    timeline.lanes([0.0, timeline.end])
+    timeline.lanes(TimeRange { from: 0.0, until: timeline.end })
 }
 
 const CENTRAL: &str = r#"
@@ -143,11 +143,12 @@ fn filtered_log_has_the_same_opinions() {
     );
     let simulation = ScenarioRunner { scenario: &scenario, by_second: false };
     let (from, until) = (Time::ZERO, Time::ZERO + scenario.duration);
-    let opinions = |selects: EventSelector| -> Vec<TimeRange<OpinionChange>> {
+    let opinions = |selects: EventSelector| -> Vec<Lasting<OpinionChange>> {
         let event_filter = Some(EventFilter { from, until, max_events: usize::MAX, selects });
         let event_log =
             simulation.simulate(0, event_filter, &RunControl::default()).expect("an outcome").event_log;
-        let mut opinions = NodeHistories::of(&scenario, &event_log, &BTreeSet::new(), (from, until)).opinions;
+        let mut opinions =
+            NodeHistories::of(&scenario, &event_log, &BTreeSet::new(), TimeRange { from, until }).opinions;
         opinions.retain(|range| range.value.pair.subject == NodeId(1));
         opinions.sort_by_key(|range| (range.from, range.value.pair.observer));
         opinions

@@ -10,7 +10,8 @@ use super::{Metadata, Trace};
 use crate::engine::cluster::{NodeId, NodeRole, Pair};
 use crate::engine::event_log::{Event, MessageInfo, MessageStep, OpinionChange};
 use crate::engine::traits::Opinion;
-use crate::output::timeline::{NodeHistories, NodeProblem, TimeRange};
+use crate::output::timeline::{Lasting, NodeHistories, NodeProblem};
+use crate::units::range::TimeRange;
 use crate::units::time::{Span, Time};
 
 /// The whole file.
@@ -208,18 +209,18 @@ impl TraceWriter<'_, '_> {
     /// Adds the problems of the nodes and the opinions about them.
     fn add_histories(&mut self, nodes: &BTreeSet<NodeId>) {
         let trace = self.trace;
-        let window = (trace.window.0, trace.complete_until());
+        let window = TimeRange { from: trace.window.from, until: trace.complete_until() };
         let histories = NodeHistories::of(trace.scenario, trace.event_log, nodes, window);
-        for TimeRange { from, until, value } in histories.problems {
+        for Lasting { from, until, value } in histories.problems {
             let NodeProblem { node, condition, note } = value;
             self.add_time_range(
-                (from, until),
+                TimeRange { from, until },
                 node,
                 ("state", condition.name().to_owned()),
                 json!({ "note": note }),
             );
         }
-        for TimeRange { from, until, value } in histories.opinions {
+        for Lasting { from, until, value } in histories.opinions {
             let OpinionChange { pair: Pair { observer, subject }, opinion, is_wrong, reported_by, .. } =
                 value;
             let verb = if opinion == Opinion::Dead { "considers it dead" } else { "suspects it" };
@@ -228,17 +229,22 @@ impl TraceWriter<'_, '_> {
             if let Some(node) = reported_by {
                 arguments["reported_by"] = trace.name(node).into();
             }
-            self.add_time_range((from, until), subject, ("opinion", name), arguments);
+            self.add_time_range(TimeRange { from, until }, subject, ("opinion", name), arguments);
         }
-        for TimeRange { from, until, value: node } in histories.leadership {
-            self.add_time_range((from, until), node, ("role", "is leader".to_owned()), Value::Null);
+        for Lasting { from, until, value: node } in histories.leadership {
+            self.add_time_range(
+                TimeRange { from, until },
+                node,
+                ("role", "is leader".to_owned()),
+                Value::Null,
+            );
         }
     }
 
     /// Adds a period of time on its own track, because the periods of a node may overlap.
     fn add_time_range(
         &mut self,
-        (from, until): (Time, Time),
+        TimeRange { from, until }: TimeRange<Time>,
         node: NodeId,
         (category, name): (&'static str, String),
         arguments: Value,

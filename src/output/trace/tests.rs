@@ -31,7 +31,7 @@ fn each_trace(max_events: usize, check: impl Fn(&str, &Trace<'_>, &EngineOutput)
             let simulation = ScenarioRunner { scenario: &scenario, by_second: false };
             let event_filter = Some(EventFilter { from, until, max_events, selects: Arc::new(|_| true) });
             let outcome = simulation.simulate(0, event_filter, &RunControl::default()).expect("an outcome");
-            let window = (from, until);
+            let window = TimeRange { from, until };
             let event_log = &outcome.event_log;
             let trace = Trace { scenario: &scenario, run: 0, window, nodes: None, event_log };
             check(&name, &trace, &outcome);

@@ -11,6 +11,7 @@ use crate::engine::monitoring::CheckSchedule;
 use crate::engine::outcome::run_outcome::CrashRecord;
 use crate::engine::traits::{FaultEffect, Opinion};
 use crate::scenario::Scenario;
+use crate::units::range::TimeRange;
 use crate::units::time::{Span, Time};
 
 /// The observer that first detected the crash. If none did, the node that received most messages from it before.
@@ -91,7 +92,7 @@ struct DetectionSteps {
     /// The end of the last step.
     until: Time,
     /// The pauses of the observer, and its name.
-    pauses: Vec<(Time, Time)>,
+    pauses: Vec<TimeRange<Time>>,
     observer: String,
 }
 
@@ -119,7 +120,7 @@ impl DetectionSteps {
 
     /// Adds a step that needs an action of the observer. Pauses of the observer become a step of their own.
     fn add_with_pauses(&mut self, until: Time, name: &str, advice: &str) {
-        for (start, end) in self.pauses.clone() {
+        for TimeRange { from: start, until: end } in self.pauses.clone() {
             if end > self.until && start < until {
                 self.add(start, name, advice);
                 let observer = self.observer.clone();
@@ -201,7 +202,7 @@ impl CrashExplanation<'_, '_> {
             matches!(&period.event, Event::FaultStarted(fault)
                 if fault.node == context.observer && matches!(fault.effect, FaultEffect::Pause(_)))
         });
-        let pauses = pauses.map(|period| (period.from, period.until)).collect();
+        let pauses = pauses.map(|period| TimeRange { from: period.from, until: period.until }).collect();
         let mut steps = DetectionSteps { steps: Vec::new(), until: at, pauses, observer };
         if let Some(withdrawn) =
             self.last_event(declared.unwrap_or(first), |event| matches!(event, Event::DeclaredAlive(_)))

@@ -17,7 +17,8 @@ pub(super) struct TableCost {
 }
 
 /// The time for a wrong opinion: with a fixed timeout, and if the detector learns its timeout.
-const SECONDS_PER_WRONG_OPINION: [f64; 2] = [5e-6, 15e-6];
+const SECONDS_PER_WRONG_OPINION: f64 = 5e-6;
+const SECONDS_PER_LEARNED_WRONG_OPINION: f64 = 15e-6;
 /// The time in which a learning detector adds a heartbeat to a history.
 const SECONDS_PER_HEARTBEAT: f64 = 80e-9;
 /// The largest number of wrong opinions of a pair in an interval.
@@ -40,8 +41,9 @@ impl TableCost {
         let learns = detector.learns();
         // With more tables, more of them contain a newer heartbeat counter of a member.
         let heartbeats = if learns { pair_intervals * tables.sqrt() } else { 0.0 };
-        let seconds = wrong_opinions * SECONDS_PER_WRONG_OPINION[usize::from(learns)]
-            + heartbeats * SECONDS_PER_HEARTBEAT;
+        let per_wrong_opinion =
+            if learns { SECONDS_PER_LEARNED_WRONG_OPINION } else { SECONDS_PER_WRONG_OPINION };
+        let seconds = wrong_opinions * per_wrong_opinion + heartbeats * SECONDS_PER_HEARTBEAT;
         TableCost { wrong_opinions, seconds }
     }
 }

@@ -1,5 +1,6 @@
 //! Elections: the election timeout, pre-votes and votes.
 
+use crate::units::range::MinMax;
 use super::state::MemberState;
 use super::{Leader, Message, Timer, majority, others};
 use crate::engine::cluster::NodeId;
@@ -21,7 +22,7 @@ impl Leader {
         context: &impl Context<Self>,
         start: Time,
     ) -> Time {
-        let [min, max] = self.election_timeout;
+        let MinMax { min, max } = self.election_timeout;
         let random = context.random_at(RandomPurpose::ElectionDelay, context.me(), start).fraction();
         start.max(state.abstains_until) + min + (max - min).fraction(random)
     }
@@ -176,7 +177,7 @@ impl Leader {
 
     /// Whether it is the leader, or has received a message of its leader within the minimum election timeout.
     fn has_live_leader(&self, state: &MemberState, context: &impl Context<Self>) -> bool {
-        let [min, _] = self.election_timeout;
+        let min = self.election_timeout.min;
         let follows_leader = state.leader.is_some() && context.now() <= state.leader_received_at + min;
         state.role == ElectionRole::Leader || follows_leader
     }

@@ -1,5 +1,6 @@
 //! The heartbeats of an established leader, described for the fast path.
 
+use crate::units::range::MinMax;
 use super::state::MemberState;
 use super::{BYTES_PER_NODE, DueTime, Leader, Message, Timer, majority, others};
 use crate::engine::cluster::NodeId;
@@ -15,7 +16,7 @@ impl Leader {
         due_time: DueTime,
         receivers: &mut Vec<NodeId>,
     ) -> Option<Exchange> {
-        let (leader, [min, max]) = (view.state, self.election_timeout);
+        let (leader, MinMax { min, max }) = (view.state, self.election_timeout);
         if leader.role != ElectionRole::Leader || leader.next_heartbeat != Some(due_time) {
             return None;
         }
@@ -85,7 +86,7 @@ impl Leader {
         if !self.check_quorum {
             return;
         }
-        let [min, _] = self.election_timeout;
+        let min = self.election_timeout.min;
         let mut next_check = state.next_quorum_check;
         loop {
             let mut are_all_recorded = true;

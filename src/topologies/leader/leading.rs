@@ -258,7 +258,7 @@ impl Leader {
         context: &mut impl Context<Self>,
         replied_at: Time,
     ) {
-        let [min, _] = self.election_timeout;
+        let min = self.election_timeout.min;
         state.next_quorum_check = context.wake_at((replied_at + min).just_after(), Timer::CheckQuorum);
     }
 
@@ -271,7 +271,7 @@ impl Leader {
         if replied_at == Time::NEVER {
             return; // The leader is the only member.
         }
-        let [min, _] = self.election_timeout;
+        let min = self.election_timeout.min;
         if context.now() > replied_at + min {
             self.become_follower(state, context);
         } else {

@@ -18,7 +18,7 @@ fn config() -> Leader {
         HeartbeatSchedule { phase: Phase::Random, ..HeartbeatSchedule::aligned(Span::SECOND) };
     Leader {
         heartbeat_schedule,
-        election_timeout: [Span::from_secs(3); 2],
+        election_timeout: MinMax { min: Span::from_secs(3), max: Span::from_secs(3) },
         pre_vote: false,
         check_quorum: false,
         heartbeats: HeartbeatSenders::Leader,

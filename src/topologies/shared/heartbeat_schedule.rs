@@ -7,6 +7,7 @@ use crate::engine::cluster::NodeId;
 use crate::engine::exchange::{Exchange, IntervalStart, JitteredInterval};
 use crate::engine::rng::RandomPurpose;
 use crate::engine::traits::{Context, MissedTimers, Properties, Topology};
+use crate::units::range::MinMax;
 use crate::units::time::{Span, Time};
 
 crate::table! {
@@ -20,8 +21,8 @@ crate::table! {
         /// Measures the interval on a fixed grid, or from the end of the previous heartbeat.
         pub schedule: IntervalMode = default(IntervalMode::FixedRate),
         /// Random change of each interval: `[-0.1, 0.1]` is up to 10 % shorter or longer.
-        pub jitter: Option<[f64; 2]> = optional::<[f64; 2]>().above(-1).below(1)
-            => jitter.filter(|bounds| *bounds != [0.0, 0.0]),
+        pub jitter: Option<MinMax> = optional::<MinMax>().above(-1).below(1)
+            => jitter.filter(|bounds| *bounds != MinMax::default()),
         /// How many missed heartbeats a node sends after a pause.
         pub catch_up: MissedTimers = default(MissedTimers::One),
     }
@@ -58,10 +59,10 @@ pub struct DueTime(pub Time);
 
 impl HeartbeatSchedule {
     fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
-        if let Some([low, high]) = self.jitter
-            && low > high
+        if let Some(MinMax { min, max }) = self.jitter
+            && min > max
         {
-            let reason = format!("the minimum jitter {low} is greater than the maximum {high}");
+            let reason = format!("the minimum jitter {min} is greater than the maximum {max}");
             table.report("jitter", reason, "write the smaller number first");
         }
         if self.catch_up != MissedTimers::One && !self.is_strict_fixed_rate() {
@@ -212,9 +213,9 @@ impl HeartbeatSchedule {
     }
 
     /// The minimum and the maximum of [`HeartbeatSchedule::draw_interval`].
-    pub fn interval_range(&self) -> (Span, Span) {
-        let [low, high] = self.jitter.unwrap_or_default();
-        (self.interval.scaled(1.0 + low), self.interval.scaled(1.0 + high))
+    pub fn interval_range(&self) -> MinMax<Span> {
+        let MinMax { min, max } = self.jitter.unwrap_or_default();
+        MinMax { min: self.interval.scaled(1.0 + min), max: self.interval.scaled(1.0 + max) }
     }
 
     /// Whether heartbeats have no jitter.
@@ -237,8 +238,8 @@ impl HeartbeatSchedule {
 
     /// How much jitter lengthens the interval on average, as a share of it.
     pub fn mean_jitter(&self) -> f64 {
-        let [low, high] = self.jitter.unwrap_or_default();
-        if self.schedule == IntervalMode::FixedDelay { f64::midpoint(low, high) } else { 0.0 }
+        let MinMax { min, max } = self.jitter.unwrap_or_default();
+        if self.schedule == IntervalMode::FixedDelay { f64::midpoint(min, max) } else { 0.0 }
     }
 
     /// Whether heartbeats have a fixed rate without jitter.

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
+use crate::units::range::MinMax;
 use super::*;
 use crate::engine::rng::{Random, RandomPurpose, RandomStreams};
 use crate::engine::traits::{MissedTimers, SuspicionReason};
@@ -23,7 +24,7 @@ struct TestCluster {
     /// The probability that a message is lost.
     loss: f64,
     /// The minimum and the maximum latency.
-    latency: [Span; 2],
+    latency: MinMax<Span>,
     /// The member that cannot exchange messages with the others.
     isolated: Option<NodeId>,
     /// The leader of each term.
@@ -59,7 +60,7 @@ impl TestCluster {
             events: Vec::new(),
             payloads: Vec::new(),
             loss: 0.0,
-            latency: [Span::ZERO, Span::from_millis(10)],
+            latency: MinMax { min: Span::ZERO, max: Span::from_millis(10) },
             isolated: None,
             leaders_by_term: BTreeMap::new(),
             two_leaders: (None, Span::ZERO),
@@ -162,7 +163,7 @@ impl Context<Leader> for TestContext<'_> {
     }
 
     fn send(&mut self, to: NodeId, message: Message) {
-        let TestCluster { now, loss, latency: [min, max], isolated, .. } = *self.simulation;
+        let TestCluster { now, loss, latency: MinMax { min, max }, isolated, .. } = *self.simulation;
         let number = self.simulation.events.len() as u64;
         let mut random = self.simulation.streams.of(RandomPurpose::Latency).at(u64::from(self.me.0), number);
         let lost =
@@ -262,7 +263,7 @@ fn no_term_has_two_leaders_despite_packet_loss_latency_and_restarts() {
             let members = 3 + (seed % 3) as u32;
             let mut simulation = TestCluster::new(config.clone(), members, seed);
             simulation.loss = [0.05, 0.3, 0.6][seed as usize % 3];
-            simulation.latency[1] = Span::from_millis([10, 60, 140][seed as usize / 3 % 3]);
+            simulation.latency.max = Span::from_millis([10, 60, 140][seed as usize / 3 % 3]);
             for second in 1..=20 {
                 simulation.run_until(Time::ZERO + Span::from_secs(second));
                 if second % 4 == 0 {
@@ -293,7 +294,7 @@ fn after_a_restart_of_all_members_there_is_a_new_leader() {
 /// Isolates the leader for two seconds, from a random time on. Returns the cluster, the leader and that time.
 fn isolate_leader(config: &Leader, seed: u64) -> (TestCluster, NodeId, Time) {
     let mut simulation = TestCluster::new(config.clone(), 5, seed);
-    simulation.latency = [Span::from_millis(10); 2];
+    simulation.latency = MinMax { min: Span::from_millis(10), max: Span::from_millis(10) };
     let from = time(5_000)
         + DEFAULT_INTERVAL
             .fraction(RandomStreams::new(seed, 1).of(RandomPurpose::FaultTime).at(0, 0).fraction());
