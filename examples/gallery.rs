@@ -3,18 +3,18 @@
 
 use std::path::PathBuf;
 
-use hbsim::report::chart::{
-    AxisUnit, BandPoint, CategoryAxis, Chart, ConditionPeriod, Curve, Drawing, ErrorBar, HeatmapCell, Lane,
-    NodeCondition, NumberAxis, OpinionPeriod, ScatterPoint, StackedBar, VerticalLine,
+use hbsim::Report;
+use hbsim::internals::{
+    AxisUnit, BandPoint, Block, CategoryAxis, Chart, ConditionPeriod, Curve, Drawing, ErrorBar, HeatmapCell,
+    Lane, MinMax, NodeCondition, NumberAxis, OpinionPeriod, ReportTable, ScatterPoint, Section, StackedBar,
+    VerticalLine,
 };
-use hbsim::report::{Block, Report, ReportTable, Section, to_html};
-use hbsim::units::range::MinMax;
 
 fn main() -> std::io::Result<()> {
     let folder = PathBuf::from(std::env::args().nth(1).unwrap_or_else(|| "target/gallery".to_owned()));
     std::fs::create_dir_all(&folder)?;
     for (name, report) in [("empty", empty()), ("hostile", hostile()), ("huge", huge())] {
-        std::fs::write(folder.join(format!("{name}.html")), to_html(&report))?;
+        std::fs::write(folder.join(format!("{name}.html")), report.to_html())?;
     }
     Ok(())
 }

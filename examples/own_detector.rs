@@ -2,15 +2,7 @@
 //!
 //! It allows one more second after each heartbeat that was late.
 
-use std::error::Error;
-use std::path::Path;
-
-use hbsim::Simulation;
-use hbsim::config::Document;
-use hbsim::engine::traits::{Detector, HeartbeatArrival};
-use hbsim::metrics::Metric;
-use hbsim::scenario::Scenario;
-use hbsim::units::time::{Span, Time};
+use hbsim::{Detector, Error, HeartbeatArrival, Metric, ScenarioInput, Session, Simulation, Span, Time};
 
 const SCENARIO: &str = r#"
     duration = "1h"
@@ -25,6 +17,7 @@ const SCENARIO: &str = r#"
 #[derive(Clone)]
 struct GrowingTimeout {
     timeout: Span,
+    growth: Span,
 }
 
 /// What is remembered for each pair of observer and subject.
@@ -42,7 +35,7 @@ impl Detector for GrowingTimeout {
 
     fn heartbeat_received(&self, history: &mut History, heartbeat: HeartbeatArrival) {
         if heartbeat.arrived > history.last_heartbeat + history.timeout {
-            history.timeout += Span::from_secs(1);
+            history.timeout += self.growth;
         }
         history.last_heartbeat = heartbeat.arrived;
     }
@@ -57,31 +50,31 @@ impl Detector for GrowingTimeout {
 }
 
 #[expect(clippy::print_stdout, reason = "an example prints its results")]
-fn main() -> Result<(), Box<dyn Error>> {
-    let document = Document::parse("example", SCENARIO)?;
-    let scenario = Scenario::read(&document, Path::new("."))?;
-    let detector = GrowingTimeout { timeout: Span::from_secs(3) };
+fn main() -> Result<(), Error> {
+    let (scenario, session) = (ScenarioInput::new("example", SCENARIO), Session::new());
+    let detector = GrowingTimeout { timeout: Span::from_secs(3), growth: Span::from_secs(1) };
     for (name, summary) in [
-        ("fixed timeout", Simulation::new(&scenario).run()),
-        ("own detector", Simulation::new(&scenario).with_detector(&detector).run()),
+        ("fixed timeout", Simulation::new(&scenario)?.run(&session)?),
+        ("own detector", Simulation::new(&scenario)?.with_detector(&detector).run(&session)?),
     ] {
-        let value = |metric| summary.estimate(metric).map_or(0.0, |estimate| estimate.value);
+        let value = |metric| summary.estimate(metric).expect("the scenario has this metric").value;
         println!(
             "{name}: crashes are detected after {:.2} s, {:.1} wrong opinions per pair and day",
             value(Metric::DetectionMean),
-            value(Metric::WrongOpinionsPerPairDay),
+            value(Metric::WrongOpinionsPerPairDay)
         );
     }
     Ok(())
 }
 
 #[test]
-fn the_detector_of_the_scenario_gives_the_same_summary_either_way() {
-    let document = Document::parse("example", SCENARIO).expect("it is valid");
-    let scenario = Scenario::read(&document, Path::new(".")).expect("it is valid");
-    let timeout = scenario.detector.kind.detector();
-    let digest = Simulation::new(&scenario).run().digest;
-    assert_eq!(digest, Simulation::new(&scenario).with_detector(&timeout).run().digest);
-    let detector = GrowingTimeout { timeout: Span::from_secs(3) };
-    assert_ne!(digest, Simulation::new(&scenario).with_detector(&detector).run().digest);
+fn only_a_timeout_that_does_not_grow_gives_the_results_of_the_scenario() -> Result<(), Error> {
+    let (scenario, session) = (ScenarioInput::new("example", SCENARIO), Session::new());
+    let fixed = Simulation::new(&scenario)?.run(&session)?;
+    for (growth, is_same) in [(0, true), (1, false)] {
+        let detector = GrowingTimeout { timeout: Span::from_secs(3), growth: Span::from_secs(growth) };
+        let own = Simulation::new(&scenario)?.with_detector(&detector).run(&session)?;
+        assert_eq!(own.digest() == fixed.digest(), is_same);
+    }
+    Ok(())
 }

@@ -1,36 +1,92 @@
-//! The command line: one file for each command. Results go to standard output, everything else to standard error.
+//! The command line. Each command has one file, which parses its arguments, calls [`crate::commands`] and prints.
+//! Results go to standard output, everything else to standard error.
 
-mod arguments;
 mod check;
 mod compare;
-mod error;
-mod execution;
+mod experiment;
 mod explain;
 mod incident;
+mod inputs;
 mod list;
 mod manual;
 mod measure;
 mod merge;
 mod new;
+mod printing;
 mod progress;
 mod report;
 mod run;
 mod schema;
+mod session;
 mod show;
 mod signals;
 mod sweep;
-mod sweep_results;
 mod trace;
 mod tune;
 mod why;
 
+use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind, set_hook};
 use std::process::ExitCode;
 
-use clap::Parser;
+use clap::{CommandFactory, Parser, Subcommand};
 
-use arguments::{Cli, Command};
-use error::CliError;
+use crate::error::{Error, ErrorKind};
+use printing::{Status, print_to_stderr};
+
+/// A deterministic simulator of failure detection: how fast does a cluster notice that a node has crashed, and how often is it wrong?
+#[derive(Debug, Parser)]
+#[command(name = "hbsim", version, after_help = EXIT_CODES)]
+struct Cli {
+    #[command(subcommand)]
+    command: Command,
+}
+
+const EXIT_CODES: &str = "Exit codes: 0 success, 1 a goal or an [[expect]] was not met, 2 invalid arguments or scenario, \
+    3 input/output error or internal error, 4 parts of a sweep are missing or the budget was too small, 130 interrupted";
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Simulate a scenario and report the results
+    Run(Box<run::RunArguments>),
+    /// Simulate a scenario with many combinations of settings
+    Sweep(Box<sweep::SweepArguments>),
+    /// Find the settings that meet your goals with the fewest messages
+    Tune(Box<tune::TuneArguments>),
+    /// Turn ping and garbage collection logs into conditions for --in
+    Measure(measure::MeasureArguments),
+    /// Combine the parts of a sweep that was split with --shard
+    Merge(merge::MergeArguments),
+    /// Simulate several scenarios and compare each with the first; [[expect]] goals are ignored
+    Compare(compare::CompareArguments),
+    /// Create an HTML report from results: charts and tables in a single file that works offline
+    Report(report::ReportArguments),
+    /// Explain one wrong opinion, or how one crash was detected, event by event
+    Why(why::WhyArguments),
+    /// Explain a real false positive with the logs of the node
+    Incident(incident::IncidentArguments),
+    /// Write all events of one run, or a part of it: as JSON lines or for Perfetto
+    Trace(Box<trace::TraceArguments>),
+    /// Show what theory predicts for a scenario, with formulas; with --run, compare it with the simulation
+    Explain(explain::ExplainArguments),
+    /// Check a scenario for errors and estimate its cost, without simulating it
+    Check(check::CheckArguments),
+    /// Print a scenario
+    Show(show::ShowArguments),
+    /// List the built-in scenarios, and what theory predicts for real systems
+    List(list::ListArguments),
+    /// Write a commented scenario to start from
+    New(new::NewArguments),
+    /// Print a JSON schema of scenario files, for completion and help in editors
+    Schema(schema::SchemaArguments),
+    /// Print completions for a shell
+    Completions {
+        /// The shell
+        shell: clap_complete::Shell,
+    },
+    /// Print the manual page
+    Man,
+}
 
 /// Runs the command in the arguments and returns its exit code.
 pub fn main() -> ExitCode {
@@ -39,13 +95,14 @@ pub fn main() -> ExitCode {
     // A panic is reported like any other error, without a backtrace.
     set_hook(Box::new(|_| {}));
     let result = catch_unwind(AssertUnwindSafe(|| run_command(&arguments.command)));
-    match result.unwrap_or_else(|panic| Err(CliError::from_panic(panic.as_ref()))) {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => error.report(),
-    }
+    ExitCode::from(match result.unwrap_or_else(|panic| Err(internal_error(panic.as_ref()))) {
+        Ok(Status::Success) => 0,
+        Ok(Status::MissedGoal) => 1,
+        Err(error) => print_error(&error),
+    })
 }
 
-fn run_command(command: &Command) -> Result<(), CliError> {
+fn run_command(command: &Command) -> Result<Status, Error> {
     match command {
         Command::Run(arguments) => run::run(arguments),
         Command::Sweep(arguments) => sweep::sweep(arguments),
@@ -63,7 +120,29 @@ fn run_command(command: &Command) -> Result<(), CliError> {
         Command::Why(arguments) => why::why(arguments),
         Command::Incident(arguments) => incident::incident(arguments),
         Command::Trace(arguments) => trace::trace(arguments),
-        Command::Completions { shell } => manual::completions(*shell),
-        Command::Man => manual::man(),
+        Command::Completions { shell } => manual::completions(Cli::command(), *shell),
+        Command::Man => manual::man(Cli::command()),
     }
+}
+
+/// Prints an error and returns its exit code.
+fn print_error(error: &Error) -> u8 {
+    let (start, code) = match error.kind() {
+        ErrorKind::InvalidInput => ("error: ", 2),
+        ErrorKind::System => ("error: ", 3),
+        ErrorKind::Incomplete => ("incomplete: ", 4),
+        ErrorKind::Interrupted => ("", 130),
+    };
+    print_to_stderr(format_args!("{start}{error}"));
+    code
+}
+
+/// The error for a panic, which is always a bug in hbsim.
+fn internal_error(panic: &(dyn Any + Send)) -> Error {
+    let message = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
+    let message = message.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_default();
+    Error::system(format!("internal error: {message}")).with_help(concat!(
+        "this is a bug in hbsim, not in the scenario; please report it with the scenario and the version ",
+        env!("CARGO_PKG_VERSION")
+    ))
 }

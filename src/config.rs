@@ -3,28 +3,36 @@
 //! Serde stops at the first error and loses line numbers inside `kind = …` tables. Instead, a [`Document`] remembers the
 //! location of every value, and each table declares its keys with [`table!`](crate::table).
 
+mod assignment;
 mod declaration;
-mod diagnostic;
 mod document;
-mod family;
+mod families;
 pub(crate) mod formula;
 mod inline;
 mod loader;
-pub mod schema;
+pub(crate) mod schema;
 mod spelling;
-mod table;
+mod table_reader;
+mod text_value;
 mod value_type;
 mod values;
 
-pub use declaration::{
-    DefaultValue, Key, KeyDeclaration, KeySets, KeysOf, NotAKey, Table, TableDeclaration, default, keys_of,
-    optional, required,
+pub use assignment::Assignment;
+#[cfg(test)]
+pub(crate) use declaration::KeyDeclaration;
+pub(crate) use declaration::table;
+pub(crate) use declaration::{
+    DefaultValue, Key, NotAKey, Table, TableDeclaration, default, keys_of, optional, required,
 };
-pub use diagnostic::{Diagnostic, Diagnostics, SourceFile, SourceLocation, printable};
-pub use document::{Document, TableEntry, Value, ValueKind, parse_path};
-pub use inline::kind_first;
-pub use loader::{FileError, FileLoader, InputFile, InputFiles};
-pub use spelling::closest_match;
-pub use table::{TableReader, ValuePosition, defaults, read_document, read_table};
-pub use value_type::{Bounds, UNBOUNDED, ValueType};
-pub use values::{FromValue, Keyword, MAX_COUNT};
+pub use document::Document;
+pub(crate) use document::{TableEntry, Value, ValueKind, parse_path};
+pub(crate) use families::{family, kinds};
+pub(crate) use inline::kind_first;
+pub use loader::FileLoader;
+pub use loader::InputFile;
+pub(crate) use loader::{FileError, InputFiles};
+pub(crate) use spelling::closest_match;
+pub(crate) use table_reader::{TableReader, ValuePosition, defaults, read_document, read_table};
+pub(crate) use text_value::written_as_text;
+pub(crate) use value_type::ValueType;
+pub(crate) use values::{FromValue, Keyword, MAX_COUNT};

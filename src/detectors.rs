@@ -19,10 +19,10 @@ mod window;
 
 use crate::units::range::MinMax;
 use crate::units::time::Span;
-pub use advice::{Advice, SuggestedSetting, TimeoutKey, in_one_unit, rounded_up};
-pub use any::{AnyDetector, DynDetector};
-pub use options::DetectorConfig;
-pub use silence::{SilenceBeforeSuspicion, SilenceStart, SteadyHeartbeats};
+pub(crate) use advice::{Advice, SuggestedSetting, TimeoutKey, in_one_unit, rounded_up};
+pub(crate) use any::{AnyDetector, DynDetector};
+pub(crate) use options::DetectorConfig;
+pub(crate) use silence::{SilenceBeforeSuspicion, SilenceStart, SteadyHeartbeats};
 
 crate::family! {
     /// The detector that `kind` in the `[detector]` table names.
@@ -37,7 +37,7 @@ crate::family! {
 
 /// What a detector needs to know about the heartbeats that it will receive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct HeartbeatTiming {
+pub(crate) struct HeartbeatTiming {
     /// The time between two heartbeats.
     pub interval: Span,
     /// How long a reply may take, where nodes are probed.
@@ -48,6 +48,6 @@ pub struct HeartbeatTiming {
 
 impl HeartbeatTiming {
     /// A heartbeat every second.
-    pub const DEFAULT: HeartbeatTiming =
+    pub(crate) const DEFAULT: HeartbeatTiming =
         HeartbeatTiming { interval: Span::SECOND, probe_timeout: None, announced: None };
 }

@@ -22,11 +22,10 @@ use crate::engine::rng::RandomStreams;
 use crate::engine::traits::{Fault, FaultContext, FaultEvent};
 use crate::logs::ReplayKind;
 use crate::units::time::{Span, Time};
-pub use crash::CrashProfile;
-pub use replay::ReplayEvent;
-pub use schedule::FaultSchedule;
-pub use selector::{NodeSet, Target};
-pub use timing::{FaultTiming, StartTimes};
+pub(crate) use crash::CrashProfile;
+pub(crate) use schedule::FaultSchedule;
+pub(crate) use selector::{NodeSet, Target};
+pub(crate) use timing::{FaultTiming, StartTimes};
 
 crate::family! {
     /// The fault that `kind` in a `[[faults]]` table names.
@@ -42,17 +41,17 @@ crate::family! {
 
 impl FaultConfig {
     /// Whether it is a crash, so that all nodes that are up behave as without faults.
-    pub fn is_crash(&self) -> bool {
+    pub(crate) fn is_crash(&self) -> bool {
         matches!(self, FaultConfig::Crash(_))
     }
 
     /// Whether it replays an event of this kind.
-    pub fn replays(&self, kind: ReplayKind) -> bool {
+    pub(crate) fn replays(&self, kind: ReplayKind) -> bool {
         matches!(self, FaultConfig::Replay(replay) if replay.events.iter().any(|event| event.kind == kind))
     }
 
     /// When the fault disturbs living nodes or their messages; `None` for a crash.
-    pub fn disturbance_timing(&self) -> Option<&FaultTiming> {
+    pub(crate) fn disturbance_timing(&self) -> Option<&FaultTiming> {
         match self {
             FaultConfig::Pause(pause) => Some(pause.schedule().timing()),
             FaultConfig::Slow(slow) => Some(slow.schedule.timing()),
@@ -64,7 +63,7 @@ impl FaultConfig {
     }
 
     /// What predictions need to know about crashes; the default for other faults.
-    pub fn crash_profile(&self) -> CrashProfile {
+    pub(crate) fn crash_profile(&self) -> CrashProfile {
         match self {
             FaultConfig::Crash(crash) => crash.profile(),
             _ => CrashProfile::default(),
@@ -74,7 +73,7 @@ impl FaultConfig {
 
 /// What a fault needs to know about the scenario.
 #[derive(Clone, Copy, Debug)]
-pub struct FaultReadContext<'a> {
+pub(crate) struct FaultReadContext<'a> {
     /// The nodes of all roles.
     pub cluster: Cluster,
     /// The members of each region, by name; `None` if the scenario defines them wrongly.
@@ -89,7 +88,7 @@ pub struct FaultReadContext<'a> {
 
 /// Plans all faults of one run, sorted by time. Simultaneous events keep the order of the faults in the
 /// scenario.
-pub fn plan_all(
+pub(crate) fn plan_all(
     faults: &[FaultConfig],
     cluster: &Cluster,
     end: Time,

@@ -10,10 +10,10 @@ use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
 
-use crate::config::printable;
+use crate::error::printable;
 
 /// Facts about one execution, in the file `manifest.toml`.
-pub type Manifest = toml::Table;
+pub(crate) type Manifest = toml::Table;
 
 /// The file that identifies a folder of results. It lists all other files with their checksums.
 const MANIFEST: &str = "manifest.toml";
@@ -24,7 +24,7 @@ const PARTIAL: &str = "partial";
 const EARLIER: &str = "earlier";
 
 /// The error for a file, as a sentence: `cannot write out/summary.csv: No space left on device`.
-pub fn file_error(action: &str, path: &Path, error: &io::Error) -> io::Error {
+pub(crate) fn file_error(action: &str, path: &Path, error: &io::Error) -> io::Error {
     io::Error::new(error.kind(), format!("cannot {action} {}: {error}", shown(path)))
 }
 
@@ -34,18 +34,18 @@ fn refusal(what: &str, path: &Path, reason: impl Display, help: &str) -> io::Err
 }
 
 /// A path as text that is safe to print.
-fn shown(path: &Path) -> String {
+pub(crate) fn shown(path: &Path) -> String {
     printable(&path.to_string_lossy())
 }
 
 /// Creates a file for the user to edit. An existing file is never changed.
-pub fn create_new(path: &Path, text: &str) -> io::Result<()> {
+pub(crate) fn create_new(path: &Path, text: &str) -> io::Result<()> {
     let written = File::create_new(path).and_then(|mut file| file.write_all(text.as_bytes()));
     written.map_err(|error| file_error("write", path, &error))
 }
 
 /// Opens a file that grows during the simulation, and locks it. `None` if another process is writing it.
-pub fn open_growing(path: &Path) -> io::Result<Option<File>> {
+pub(crate) fn open_growing(path: &Path) -> io::Result<Option<File>> {
     let folder = parent_folder(path);
     fs::create_dir_all(folder).map_err(|error| file_error("create the folder of", path, &error))?;
     let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path);
@@ -70,12 +70,12 @@ fn is_same_file(file: &File, path: &Path) -> bool {
 }
 
 /// Deletes a file that is no longer needed. If that fails, it stays.
-pub fn delete(path: &Path) {
+pub(crate) fn delete(path: &Path) {
     let _ = fs::remove_file(path);
 }
 
 /// A file that appears when it is complete.
-pub struct OutputFile {
+pub(crate) struct OutputFile {
     partial: Partial,
     file: File,
     signature: String,
@@ -84,7 +84,7 @@ pub struct OutputFile {
 impl OutputFile {
     /// Prepares to write `path`. An existing file is replaced only if it contains `signature` near its beginning, because
     /// then hbsim wrote it. `help` says what to use instead.
-    pub fn create(path: &Path, signature: &str, help: &str) -> io::Result<OutputFile> {
+    pub(crate) fn create(path: &Path, signature: &str, help: &str) -> io::Result<OutputFile> {
         let refuse = |reason: &str, help: &str| Err(refusal("", path, reason, help));
         if path.file_name().is_none() {
             return refuse("this is not the name of a file", help);
@@ -107,7 +107,7 @@ impl OutputFile {
     }
 
     /// Writes the whole text and puts the file in its place.
-    pub fn write(mut self, text: &str) -> io::Result<()> {
+    pub(crate) fn write(mut self, text: &str) -> io::Result<()> {
         let Partial { target, shown, .. } = &self.partial;
         if target.exists() && !starts_with(target, &self.signature)? {
             return Err(refusal("", shown, "another program has written it meanwhile", "use another name"));
@@ -128,19 +128,19 @@ fn starts_with(path: &Path, signature: &str) -> io::Result<bool> {
 }
 
 /// A folder of results that appears when it is complete.
-pub struct ResultsFolder {
+pub(crate) struct ResultsFolder {
     partial: Partial,
 }
 
 impl ResultsFolder {
     /// Whether there are results in the folder `path`.
-    pub fn contains_results(path: &Path) -> bool {
+    pub(crate) fn contains_results(path: &Path) -> bool {
         path.join(MANIFEST).is_file()
     }
 
     /// Prepares to write to `target`, which must not exist, be empty, or hold only earlier results. `inputs` are the files
     /// and folders that are being read; the target must not contain them.
-    pub fn create(target: &Path, inputs: &[PathBuf]) -> io::Result<ResultsFolder> {
+    pub(crate) fn create(target: &Path, inputs: &[PathBuf]) -> io::Result<ResultsFolder> {
         let failed = |error: io::Error| file_error("write results to", target, &error);
         if target.file_name().is_none() {
             return Err(refusal("results to ", target, "it has no name", "use the name of a new folder"));
@@ -163,7 +163,7 @@ impl ResultsFolder {
     }
 
     /// Creates a file in the folder, or in a subfolder.
-    pub fn file(&self, name: &str) -> io::Result<ResultFile> {
+    pub(crate) fn file(&self, name: &str) -> io::Result<ResultFile> {
         let (path, shown) = (self.partial.path.join(name), self.partial.shown.join(name));
         let made = fs::create_dir_all(parent_folder(&path)).and_then(|()| File::create(&path));
         let file = made.map_err(|error| file_error("write", &shown, &error))?;
@@ -171,14 +171,14 @@ impl ResultsFolder {
     }
 
     /// Writes a whole file.
-    pub fn write(&self, name: &str, text: &str) -> io::Result<()> {
+    pub(crate) fn write(&self, name: &str, text: &str) -> io::Result<()> {
         let mut file = self.file(name)?;
         file.write_all(text.as_bytes()).and_then(|()| file.flush())
     }
 
     /// Adds the manifest and moves the folder to its place, where it replaces earlier results. Everything is on the disk
     /// afterwards, so the data from which it was made may be deleted.
-    pub fn finish(self, mut manifest: Manifest) -> io::Result<()> {
+    pub(crate) fn finish(self, mut manifest: Manifest) -> io::Result<()> {
         let Partial { path, target, shown, .. } = &self.partial;
         let failed = |error: &io::Error| file_error("write results to", shown, error);
         let files = files_in(path).map_err(|error| failed(&error))?;
@@ -226,7 +226,7 @@ impl ResultsFolder {
 }
 
 /// A file in a folder of results. Its errors name the file.
-pub struct ResultFile {
+pub(crate) struct ResultFile {
     file: BufWriter<File>,
     shown: PathBuf,
 }

@@ -21,7 +21,7 @@ mod distribution;
 #[cfg(test)]
 mod tests;
 
-pub use distribution::LatencyDistribution;
+pub(crate) use distribution::LatencyDistribution;
 
 /// A latency distribution. [`LatencyDistribution`] adds the keys `floor` and `cap` to it.
 pub(crate) trait DurationDistribution: Display {

@@ -7,12 +7,12 @@
 //!
 //! A **scenario** describes a cluster and what happens to it. It has five parts:
 //!
-//! - A [**topology**](topologies) says which node sends what to which other node, and which nodes watch each other:
+//! - A **topology** says which node sends what to which other node, and which nodes watch each other:
 //!   a central monitor, gossip, SWIM and so on.
-//! - A [**detector**](detectors) decides how long a node may be silent before it is suspected: a fixed timeout, phi
+//! - A **detector** decides how long a node may be silent before it is suspected: a fixed timeout, phi
 //!   accrual and so on.
-//! - [**Faults**](faults) are what goes wrong: crashes, pauses, network partitions.
-//! - A [**latency distribution**](latencies) says how long messages travel.
+//! - **Faults** are what goes wrong: crashes, pauses, network partitions.
+//! - A **latency distribution** says how long messages travel.
 //! - The remaining settings are the size of the cluster, the duration, and what the results are expected to be.
 //!
 //! A scenario is simulated as many independent **runs**. In each run, *observers* watch *subjects*. The simulator knows
@@ -20,35 +20,19 @@
 //! times, false positives, messages.
 //!
 //! Runs are deterministic. The same scenario and seed give the same results on every machine, with any number of
-//! threads: random numbers depend on what they are for, not on the order of events ([`engine::rng`]), each run uses one
+//! threads: random numbers depend on what they are for, not on the order of events, each run uses one
 //! thread, and results are combined in the order of the runs. Time is an integer, simultaneous events have a fixed order,
 //! and maths functions come from `libm`. `clippy.toml` bans hash maps and the wall clock.
 //!
-//! # Map of the source
-//!
-//! | module | contents |
-//! |---|---|
-//! | [`engine::traits`] | **start here**: what a topology, a detector, a fault and a latency distribution must provide |
-//! | [`topologies`], [`detectors`], [`faults`], [`latencies`] | the implementations, one module each |
-//! | [`engine`] | the simulator: [event loop](engine::simulation), [network](engine::network), [failure detection](engine::monitoring), [results of a run](engine::outcome) |
-//! | [`config`], [`scenario`], [`sweep`] | read a scenario file and report errors with their position |
-//! | [`logs`] | reads `ping` and garbage collection logs, and turns them into conditions |
-//! | [`runner`] | simulates many runs on all cores, and can resume after an interruption |
-//! | [`metrics`], [`statistics`], [`theory`] | what is measured, how certain it is, and what formulas predict |
-//! | [`tuning`] | searches for settings that meet given goals |
-//! | [`output`], [`report`], [`cli`] | tables, files and charts; the command line |
-//!
 //! # Example
 //!
-//! All nodes send a heartbeat to a monitor every 5 seconds. One of them crashes. The monitor declares it dead when 3
+//! A [`Request`] names a scenario and a question. A [`Session`] answers it with a [`Report`], or with an [`Error`].
+//!
+//! Here, all nodes send a heartbeat to a monitor every 5 seconds. One of them crashes. The monitor declares it dead when 3
 //! heartbeats are missing, which takes 10 to 15 seconds.
 //!
 //! ```
-//! use std::path::Path;
-//!
-//! use hbsim::Simulation;
-//! use hbsim::config::Document;
-//! use hbsim::scenario::Scenario;
+//! use hbsim::{Request, ScenarioInput, Session};
 //!
 //! let text = r#"
 //!     duration = "10m"
@@ -56,44 +40,65 @@
 //!     cluster = { nodes = 50 }
 //!     topology = { kind = "centralized", interval = "5s" }
 //!     detector = { kind = "misses", misses = 3 }
-//!
-//!     [[faults]]
-//!     kind = "crash"
-//!     nodes = "n7"
-//!     at = "5m"
+//!     faults = [{ kind = "crash", nodes = "n7", at = "5m" }]
 //! "#;
-//! let document = Document::parse("example.toml", text)?;
-//! let scenario = Scenario::read(&document, Path::new("."))?;
+//! let scenario = ScenarioInput::new("example.toml", text);
 //!
-//! let summary = Simulation::new(&scenario).run();
+//! let report = Session::new().answer(&Request::Run { scenario, traffic: false })?;
 //!
-//! let detection_time = summary.estimate(hbsim::metrics::Metric::DetectionMean).expect("the crash is detected");
-//! assert!((10.0..15.1).contains(&detection_time.value));
-//! # Ok::<(), String>(())
+//! print!("{report}");
+//! assert!(report.answer.starts_with("A crash is detected after 1"));
+//! # Ok::<(), hbsim::Error>(())
 //! ```
 //!
-//! [`Simulation::with_detector`] tries a detector of your own.
+//! A [`Simulation`] gives an [`Estimate`] of each [`Metric`] instead of a report, and can try a [`Detector`] of your own.
+//!
+//! The default feature `cli` builds the command line. Without it, the library needs fewer crates. To change hbsim itself,
+//! start with `docs/architecture.md`.
+
+#![cfg_attr(
+    not(feature = "cli"),
+    allow(dead_code, unused_imports, reason = "only the command line stores results and writes traces")
+)]
 
 #[cfg(feature = "cli")]
+#[doc(hidden)]
 pub mod cli;
-pub mod config;
-pub mod detectors;
-pub mod engine;
-pub mod faults;
-pub mod files;
-pub mod latencies;
-pub mod logs;
-pub mod metrics;
-pub mod output;
-pub mod report;
-pub mod runner;
-pub mod scenario;
-mod simulation;
-pub mod statistics;
-pub mod sweep;
-pub mod theory;
-pub mod topologies;
-pub mod tuning;
-pub mod units;
+mod commands;
+mod config;
+mod detectors;
+mod engine;
+mod error;
+mod faults;
+mod files;
+#[doc(hidden)]
+pub mod internals;
+mod latencies;
+mod logs;
+mod metrics;
+mod output;
+mod report;
+mod runner;
+mod scenario;
+mod statistics;
+mod storage;
+mod sweep;
+mod theory;
+mod topologies;
+mod tuning;
+mod units;
 
-pub use simulation::Simulation;
+use config::{family, kinds, table};
+
+pub use commands::{ConditionsInput, Request, ScenarioInput, Session, Simulation};
+pub use config::{Assignment, InputFile};
+pub use engine::control::Progress;
+pub use engine::traits::{Detector, HeartbeatArrival};
+pub use error::{Diagnostic, Error, ErrorKind};
+pub use metrics::Metric;
+pub use output::Summary;
+pub use report::{Remark, Report};
+pub use runner::PrecisionGoal;
+pub use statistics::{Estimate, Interval};
+pub use tuning::{DetectionGoal, FalsePositivesGoal};
+pub use units::time::{Span, Time};

@@ -19,15 +19,15 @@ use serde::{Deserialize, Serialize};
 use crate::config::{FileError, Keyword};
 use crate::units::numbers::counted;
 use crate::units::range::TimeRange;
-pub use excerpt::Excerpt;
-pub use measurements::Measurements;
-pub use pauses::{LoggedPause, PauseLog};
-pub use round_trips::{Ping, PingLog};
-pub use timestamp::Timestamp;
+pub(crate) use excerpt::Excerpt;
+pub(crate) use measurements::Measurements;
+pub(crate) use pauses::{LoggedPause, PauseLog};
+pub(crate) use round_trips::{Ping, PingLog};
+pub(crate) use timestamp::Timestamp;
 
 /// The entries of a log.
 #[derive(Clone, Debug)]
-pub struct Log<T> {
+pub(crate) struct Log<T> {
     /// The name of its file.
     pub file: String,
     /// The entries in the order of their times.
@@ -42,7 +42,7 @@ pub struct Log<T> {
 
 /// Where an entry is in its log.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Position {
+pub(crate) struct Position {
     /// The time that the log covers before it.
     pub at: f64,
     /// Its time by the wall clock.
@@ -53,7 +53,7 @@ pub struct Position {
 
 /// An outage, a pause, a slow reply or a lossy period.
 #[derive(Clone, Debug)]
-pub struct LogEvent {
+pub(crate) struct LogEvent {
     /// What happened.
     pub kind: ReplayKind,
     /// When it started.
@@ -86,7 +86,7 @@ impl Keyword for ReplayKind {}
 
 impl ReplayKind {
     /// Its name in a scenario.
-    pub fn word(self) -> &'static str {
+    pub(crate) fn word(self) -> &'static str {
         match self {
             ReplayKind::Outage => "outage",
             ReplayKind::Pause => "pause",
@@ -98,12 +98,12 @@ impl ReplayKind {
 
 impl LogEvent {
     /// When it no longer holds up any heartbeat.
-    pub fn end(&self) -> f64 {
+    pub(crate) fn end(&self) -> f64 {
         self.start.at + self.length + self.latency.unwrap_or_default()
     }
 
     /// For how long it can hold up a heartbeat.
-    pub fn severity(&self) -> f64 {
+    pub(crate) fn severity(&self) -> f64 {
         self.latency.unwrap_or(self.length)
     }
 }
@@ -149,7 +149,7 @@ impl<T> Log<T> {
 }
 
 /// Decodes a log. PowerShell writes UTF-16, and older programs use local character sets.
-pub fn decode(bytes: &[u8]) -> String {
+pub(crate) fn decode(bytes: &[u8]) -> String {
     let Some(bytes) = bytes.strip_prefix(b"\xff\xfe") else {
         return String::from_utf8_lossy(bytes).replace(['\u{feff}', '\0'], "");
     };

@@ -11,12 +11,14 @@ mod formula;
 mod metric;
 mod run_record;
 
-pub use comparison::{
-    IntervalMethod, MetricDifference, NoIntervalReason, RunContributions, ScenarioMetrics, metric_differences,
+pub use comparison::IntervalMethod;
+pub(crate) use comparison::{
+    MetricDifference, NoIntervalReason, RunContributions, ScenarioMetrics, metric_differences,
 };
-pub use formula::{CrashDuration, CrashDurations, DetectedBy, MetricFormula, Statistic};
+pub(crate) use formula::{CrashDuration, CrashDurations, DetectedBy, MetricFormula, Statistic};
 pub use metric::Metric;
-pub use run_record::{PossibleEvents, RunRecord};
+pub use run_record::RunRecord;
+pub(crate) use run_record::{PossibleEvents, RunSink};
 
 use crate::statistics::Estimate;
 use metric::DETECTION;
@@ -41,13 +43,13 @@ impl Estimates {
     }
 
     /// The same without its interval.
-    pub fn value(&self, metric: Metric) -> Option<f64> {
+    pub(crate) fn value(&self, metric: Metric) -> Option<f64> {
         self.get(metric).map(|estimate| estimate.value)
     }
 
     /// A count or a sum. It is zero for events that cannot happen, such as elections without a leader. No other kind of
     /// metric may be read in this way, because a missing mean or rate is not zero.
-    pub fn total(&self, metric: Metric) -> f64 {
+    pub(crate) fn total(&self, metric: Metric) -> f64 {
         use MetricFormula::{RareCount, Sum, Total, Undetected};
         assert!(
             matches!(metric.formula(), Total(_) | RareCount(_) | Sum(_) | Undetected),

@@ -1,4 +1,5 @@
 //! What results say: one [`Report`](crate::report::Report) for each kind of result, and the files of `--out`.
+//! Nothing here simulates.
 
 mod alternatives;
 mod charts;
@@ -20,18 +21,21 @@ mod trace;
 mod tuning;
 mod why;
 
-pub use comparison::{ComparedScenario, comparison_report, write_comparison};
-pub use conditions::conditions_notes;
-pub use expectations::{ExpectationResult, check_expectation};
-pub use explanation::Explanation;
-pub use portable_scenario::write_scenario;
-pub use predictions::{SystemPrediction, predicted_detection, prediction_rows, predictions_table};
-pub use run::RunReport;
-pub use run::chart_data::ChartData;
-pub use run::files::RunFiles;
-pub use summary::{CsvColumns, Summary, write_csv, write_runs_csv};
-pub use sweep::{CellColumns, CellRow, SweepReport};
-pub use timeline::Timeline;
-pub use trace::Trace;
-pub use tuning::{tuning_report, write_tuning, write_tuning_json};
-pub use why::{Clock, Incident, IncidentKind, IncidentReport};
+pub use comparison::ComparedScenario;
+pub(crate) use comparison::{comparison_report, differences_table};
+pub(crate) use conditions::conditions_notes;
+pub(crate) use expectations::check_expectation;
+pub(crate) use explanation::Explanation;
+pub(crate) use portable_scenario::write_scenario;
+pub(crate) use predictions::{SystemPrediction, predicted_detection, predictions_report};
+pub(crate) use run::RunReport;
+pub(crate) use run::chart_data::ChartData;
+pub(crate) use run::files::RunFiles;
+pub(crate) use setup::few_runs_remark;
+pub use summary::Summary;
+pub(crate) use summary::{CsvColumns, write_runs_csv};
+pub(crate) use sweep::{CellColumns, CellRow, SweepReport};
+pub(crate) use timeline::Timeline;
+pub(crate) use trace::Trace;
+pub(crate) use tuning::{tuning_report, write_tuning};
+pub(crate) use why::{ALARM_MARGIN_SECONDS, Clock, Incident, IncidentKind, IncidentReport, Reproduction};

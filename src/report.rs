@@ -1,7 +1,7 @@
 //! What a result says, as data, and its formats: text, HTML, JSON and CSV. This module knows nothing about the simulation.
 
 mod assets;
-pub mod chart;
+pub(crate) mod chart;
 mod data;
 mod html;
 mod json;
@@ -10,14 +10,21 @@ mod tests;
 mod text;
 mod text_chart;
 
-pub use data::{DataTable, DataWriter, column_name, serialize_precisely};
-pub use html::to_html;
-pub use text::{WIDTH, push_wrapped, to_text, wrap_text};
+pub(crate) use data::{DataColumn, DataFormat, DataTable, DataWriter, column_name, serialize_precisely};
+pub(crate) use text::{WIDTH, push_wrapped, wrap_text};
+
+use std::{fmt, io};
+
+use serde::Serialize;
+use serde_json::value::RawValue;
 
 use chart::Chart;
 
-/// A result. All texts are plain text, never HTML. Empty ones are left out.
-#[derive(Clone, Debug, Default)]
+/// The answer to a request.
+///
+/// It displays as the command line prints it. Serialising it gives all of its texts, tables and charts, for a program that
+/// shows them in its own way. All texts are plain text, never HTML.
+#[derive(Clone, Debug, Serialize, Default)]
 pub struct Report {
     /// The name of the scenario. Only HTML shows it.
     pub title: String,
@@ -28,19 +35,110 @@ pub struct Report {
     /// What was simulated.
     pub setup: String,
     /// The main figures, and the chart that answers the question.
+    #[doc(hidden)]
     pub overview: Vec<Block>,
     /// Everything else. Text shows it only on request.
+    #[doc(hidden)]
     pub details: Vec<Section>,
     /// The last lines: the number of runs and the digest.
+    #[doc(hidden)]
     pub footer: Vec<String>,
     /// The command that reproduces the result. Only HTML shows it.
     pub command: String,
     /// The numbers for other programs: the content of JSON and CSV.
+    #[doc(hidden)]
     pub data: DataTable,
+    /// The content of JSON instead of `data`, where the result is more than a table.
+    #[doc(hidden)]
+    pub object: Option<Box<RawValue>>,
+    /// What is doubtful about the scenarios. This is known before they are simulated.
+    pub warnings: Vec<String>,
+    /// Remarks that belong to no format. The command line prints them to standard error.
+    pub remarks: Vec<Remark>,
+    /// Whether a goal or an `[[expect]]` was not shown to be met, or an incident stays unexplained.
+    pub missed_goal: bool,
+}
+
+impl Report {
+    /// The answer and the main figures as text, and with `all` also the details.
+    pub fn to_text(&self, all: bool) -> String {
+        text::to_text(self, all)
+    }
+
+    /// A page with all details and charts that works offline.
+    pub fn to_html(&self) -> String {
+        html::to_html(self)
+    }
+
+    /// The main columns of its table, or all that have a value. It is empty for explanations, which have no table.
+    pub fn to_csv(&self, all_columns: bool) -> String {
+        self.data_text(DataFormat::Csv { all_columns })
+    }
+
+    /// The numbers as `--format json` prints them.
+    pub fn to_json(&self) -> String {
+        self.data_text(DataFormat::Json)
+    }
+
+    fn data_text(&self, format: DataFormat) -> String {
+        let mut bytes = Vec::new();
+        self.write_data(format, &mut bytes).expect("memory can be written");
+        String::from_utf8(bytes).expect("CSV and JSON are UTF-8")
+    }
+
+    pub(crate) fn write_data(&self, format: DataFormat, mut to: impl io::Write) -> io::Result<()> {
+        match (format, &self.object) {
+            (DataFormat::Json, Some(object)) => writeln!(to, "{object}").and_then(|()| to.flush()),
+            (DataFormat::Csv { .. }, _) if self.data.columns.is_empty() => Ok(()),
+            _ => self.data.write(format, to),
+        }
+    }
+
+    /// The same report with this content of JSON.
+    pub(crate) fn with_object(self, object: &impl Serialize) -> Report {
+        let json = serde_json::to_string_pretty(object).and_then(RawValue::from_string);
+        Report { object: Some(json.expect("all keys are texts")), ..self }
+    }
+
+    /// A report that consists of these blocks.
+    pub(crate) fn of_blocks(overview: Vec<Block>) -> Report {
+        Report { overview, ..Report::default() }
+    }
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let more =
+            if self.command.is_empty() { "" } else { "More with --all, charts with --report FILE.html.\n" };
+        write!(f, "{}{more}", self.to_text(false))
+    }
+}
+
+/// A remark beside a result.
+#[derive(Clone, Debug, Serialize)]
+pub struct Remark {
+    /// What it says.
+    pub text: String,
+    /// Whether it is shown even with `--quiet`.
+    pub is_important: bool,
+    /// Whether the text of the report says the same, so that only readers of CSV and JSON need it.
+    pub is_in_text: bool,
+}
+
+impl Remark {
+    /// A remark for all formats.
+    pub(crate) fn new(text: impl Into<String>) -> Remark {
+        Remark { text: text.into(), is_important: false, is_in_text: false }
+    }
+
+    /// A remark for readers of CSV and JSON.
+    pub(crate) fn for_data(text: impl Into<String>) -> Remark {
+        Remark { is_in_text: true, ..Remark::new(text) }
+    }
 }
 
 /// A part of a report with a heading.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize)]
 pub struct Section {
     /// The heading.
     pub title: String,
@@ -56,7 +154,8 @@ impl Section {
 }
 
 /// A piece of content.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize)]
+#[serde(tag = "kind", content = "content", rename_all = "kebab-case")]
 pub enum Block {
     /// Sentences.
     Paragraph(String),
@@ -64,6 +163,8 @@ pub enum Block {
     Note(String),
     /// Lines to copy, which are never wrapped.
     Code(String),
+    /// Lines that are neither wrapped nor indented.
+    Lines(String),
     /// Names with a value each.
     Facts(Vec<(String, String)>),
     /// A table.
@@ -73,7 +174,7 @@ pub enum Block {
 }
 
 /// A table for people.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Serialize, Default)]
 pub struct ReportTable {
     /// The columns.
     pub columns: Vec<TableColumn>,
@@ -81,10 +182,12 @@ pub struct ReportTable {
     pub rows: Vec<Vec<String>>,
     /// Whether HTML hides the table until the reader opens it.
     pub collapsed: bool,
+    /// Whether the last column has sentences, which are wrapped.
+    pub ends_in_sentences: bool,
 }
 
 /// A column of a table.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize)]
 pub struct TableColumn {
     /// The heading. It can have several lines.
     pub name: String,
@@ -102,7 +205,7 @@ impl ReportTable {
         ReportTable {
             columns: columns.iter().map(|name| column(name.as_ref())).collect(),
             rows,
-            collapsed: false,
+            ..ReportTable::default()
         }
     }
 

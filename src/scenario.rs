@@ -21,81 +21,81 @@ use std::path::Path;
 use serde::Serialize;
 
 use crate::config::{
-    DefaultValue, Diagnostics, Document, FileLoader, FromValue, InputFile, InputFiles, Table,
-    TableDeclaration, TableReader, Value, ValuePosition, ValueType, default, keys_of, optional, printable,
-    read_document,
+    DefaultValue, Document, FileLoader, FromValue, InputFile, InputFiles, Table, TableDeclaration,
+    TableReader, Value, ValuePosition, ValueType, default, keys_of, optional, read_document,
 };
 use crate::detectors::{DetectorConfig, HeartbeatTiming};
 use crate::engine::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::monitoring::VerdictPolicy;
 use crate::engine::traits::Properties;
+use crate::error::{Diagnostics, Error, printable};
 use crate::faults::{FaultConfig, FaultReadContext};
 use crate::topologies::{TopologyConfig, TopologyModel};
 use crate::units::time::Span;
-pub use cluster_size::cluster_size_setting;
-pub use conditions::{Conditions, NamedFault, use_conditions, use_conditions_file};
-pub use expectations::{Expectation, ExpectationLimit};
-pub use network::{ChannelConfig, DeliveryConfig, LinkConfig, NetworkConfig};
-pub use parameters::{Parameter, ParameterRole, Rule};
+pub(crate) use cluster_size::cluster_size_setting;
+pub(crate) use conditions::{Conditions, use_conditions, use_conditions_file};
+pub(crate) use expectations::Expectation;
+pub(crate) use network::{DeliveryConfig, NetworkConfig};
+pub(crate) use parameters::{Parameter, ParameterRole, Rule};
 use regions::Regions;
-pub use schema::{conditions_schema, scenario_schema};
+pub(crate) use schema::{conditions_schema, scenario_schema};
 
 /// All settings of a simulation.
 #[derive(Clone, Debug, Serialize)]
 pub struct Scenario {
     /// The name in tables and reports.
-    pub name: String,
+    pub(crate) name: String,
     /// The question that the scenario answers.
     #[serde(skip_serializing_if = "String::is_empty")]
-    pub about: String,
+    pub(crate) about: String,
     /// What to look for in the result.
     #[serde(skip_serializing_if = "String::is_empty")]
-    pub notice: String,
+    pub(crate) notice: String,
     /// What to change next.
     #[serde(rename = "try", skip_serializing_if = "String::is_empty")]
-    pub suggestion: String,
+    pub(crate) suggestion: String,
     /// The seed of all random numbers.
-    pub seed: u64,
+    pub(crate) seed: u64,
     /// The simulated time of each run.
-    pub duration: Span,
+    pub(crate) duration: Span,
     /// The time at the start of each run that is not measured.
-    pub warmup: Span,
+    pub(crate) warmup: Span,
     /// The number of independent runs.
     pub replications: u32,
     /// The `[cluster]` table.
     #[serde(rename = "cluster")]
-    pub members: ClusterConfig,
+    pub(crate) members: ClusterConfig,
     /// The `[topology]` table.
     pub topology: TopologyConfig,
     /// The `[detector]` table.
     #[serde(skip_serializing_if = "DetectorConfig::is_disabled")]
     pub detector: DetectorConfig,
     /// The `[verdict]` table.
-    pub verdict: VerdictConfig,
+    pub(crate) verdict: VerdictConfig,
     /// The `[network]` table.
     pub network: NetworkConfig,
     /// The conditions. `network` and `faults` already include them.
-    pub conditions: Option<Conditions>,
+    pub(crate) conditions: Option<Conditions>,
     /// The `[[faults]]` tables, followed by the faults of the conditions.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub faults: Vec<FaultConfig>,
     /// The `[[expect]]` tables.
     #[serde(rename = "expect", skip_serializing_if = "Vec::is_empty")]
-    pub expectations: Vec<Expectation>,
+    pub(crate) expectations: Vec<Expectation>,
     /// The `[[parameters]]` tables.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub parameters: Vec<Parameter>,
+    pub(crate) parameters: Vec<Parameter>,
     /// The `[[rules]]` tables.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub rules: Vec<Rule>,
+    pub(crate) rules: Vec<Rule>,
     /// The files that the scenario names, with their content.
     #[serde(skip)]
-    pub files: Vec<InputFile>,
+    pub(crate) files: Vec<InputFile>,
 }
 
 crate::table! {
     /// The nodes.
-    pub struct ClusterConfig {
+    pub(crate) struct ClusterConfig {
         /// The number of nodes. They are named `n0`, `n1` and so on.
         nodes: Option<u32> = optional().at_least(1).such_as("1000"),
         /// The number of nodes in each region.
@@ -109,7 +109,7 @@ crate::table! {
 crate::table! {
     /// When a suspected node is declared dead, and when it is trusted again.
     #[derive(Copy)]
-    pub struct VerdictConfig(has_detector: bool) {
+    pub(crate) struct VerdictConfig(has_detector: bool) {
         /// `None` if the topology detects failures itself.
         #[serde(flatten)]
         pub policy: Option<VerdictPolicy> = keys_of::<VerdictPolicy>() => has_detector.then_some(policy),
@@ -143,13 +143,11 @@ crate::table! {
 
 impl Scenario {
     /// Reads a scenario. `loader` finds the files that it names; a folder can be passed directly.
-    ///
-    /// The error is a text that lists all errors.
-    pub fn read(document: &Document, loader: impl Into<FileLoader>) -> Result<Scenario, String> {
+    pub fn read(document: &Document, loader: impl Into<FileLoader>) -> Result<Scenario, Error> {
         let diagnostics = Diagnostics::default();
         if document.root().get(&["sweep".to_owned()]).is_some() {
             report_unexpected_sweep(document, &diagnostics);
-            return Err(document.render(diagnostics));
+            return Err(document.error(diagnostics));
         }
         let document = &*parameters::resolve(document)?;
         let loader = loader.into();
@@ -160,12 +158,12 @@ impl Scenario {
             Some(scenario) if diagnostics.count() == 0 => {
                 Ok(Scenario { files: loader.into_loaded(), ..scenario })
             }
-            _ => Err(document.render(diagnostics)),
+            _ => Err(document.error(diagnostics)),
         }
     }
 
     /// All keys of a scenario.
-    pub fn declaration() -> TableDeclaration {
+    pub(crate) fn declaration() -> TableDeclaration {
         let list = |declaration| ValueType::Table(declaration).list(0);
         let (required, none) = (DefaultValue::Required, DefaultValue::None);
         let without_detector = "required, except for topologies that detect failures themselves";
@@ -303,12 +301,12 @@ impl Scenario {
     }
 
     /// How the topology behaves without faults.
-    pub fn topology_model(&self) -> TopologyModel {
+    pub(crate) fn topology_model(&self) -> TopologyModel {
         self.topology.model(self.cluster())
     }
 
     /// The number of nodes whose crashes are measured.
-    pub fn watched_nodes(&self) -> u32 {
+    pub(crate) fn watched_nodes(&self) -> u32 {
         self.topology_properties().subjects(self.cluster())
     }
 
@@ -324,25 +322,26 @@ impl Scenario {
     }
 
     /// The interval of heartbeats or probes.
-    pub fn heartbeat_timing(&self) -> HeartbeatTiming {
+    pub(crate) fn heartbeat_timing(&self) -> HeartbeatTiming {
         heartbeat_timing_of(&self.topology_model())
     }
 
     /// A document with all its values.
-    pub fn to_document(&self) -> Result<Document, String> {
-        Document::parse(&self.name, &self.to_resolved_toml().map_err(|error| error.to_string())?)
+    pub(crate) fn to_document(&self) -> Result<Document, Error> {
+        Document::parse(&self.name, &self.to_resolved_toml()?)
     }
 
     /// The scenario after a change to its document.
-    fn changed(&self, change: impl FnOnce(&mut Document) -> Result<(), String>) -> Result<Scenario, String> {
+    fn changed(&self, change: impl FnOnce(&mut Document) -> Result<(), Error>) -> Result<Scenario, Error> {
         let mut document = self.to_document()?;
         change(&mut document)?;
         Scenario::read(&document, InputFiles::from_files(self.files.clone()))
     }
 
     /// The scenario as TOML with all defaults. Reading it again gives the same scenario.
-    pub fn to_resolved_toml(&self) -> Result<String, toml::ser::Error> {
+    pub fn to_resolved_toml(&self) -> Result<String, Error> {
         toml::to_string(&Scenario { faults: self.own_faults().to_vec(), ..self.clone() })
+            .map_err(|error| Error::system(format!("cannot write the scenario as TOML: {error}")))
     }
 }
 
@@ -435,7 +434,7 @@ impl ScenarioKeys {
 
 impl ClusterConfig {
     /// The number of members.
-    pub fn node_count(&self) -> u32 {
+    pub(crate) fn node_count(&self) -> u32 {
         self.nodes.unwrap_or_else(|| self.regions.last().map_or(0, |(_, members)| members.end))
     }
 }

@@ -31,15 +31,16 @@ mod means;
 mod paired_difference;
 mod poisson;
 mod quantiles;
-pub mod special;
+pub(crate) mod special;
 
-pub use difference::{interval_difference, interval_ratio, rare_event_comparison};
-pub use means::{mean, ratio};
-pub use paired_difference::{
-    ComparisonEstimate, IntervalSource, SampleComparison, compare_paired, compare_rates, compare_unpaired,
+pub(crate) use difference::{interval_difference, interval_ratio};
+pub(crate) use means::{mean, ratio};
+pub use paired_difference::ComparisonEstimate;
+pub(crate) use paired_difference::{
+    IntervalSource, SampleComparison, compare_paired, compare_rates, compare_unpaired,
 };
-pub use poisson::{RateEstimate, count, expected_total_interval, rate};
-pub use quantiles::{PooledSamples, observations_to_bound, quantile};
+pub(crate) use poisson::{count, expected_total_interval, rate};
+pub(crate) use quantiles::{PooledSamples, observations_to_bound, quantile};
 
 /// A value with its 95 % interval.
 #[derive(Clone, Copy, Debug, PartialEq)]

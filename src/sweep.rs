@@ -12,12 +12,13 @@ mod ranges;
 mod reading;
 
 use crate::config::formula::Formula;
-use crate::config::{Diagnostics, Document, InputFiles, printable};
+use crate::config::{Assignment, Document, InputFiles};
+use crate::error::{Diagnostics, Error, printable};
 use crate::scenario::Scenario;
-pub use arguments::split_axes;
+pub(crate) use arguments::split_axes;
 use axis::CellSetting;
-pub use axis::SweepAxis;
-pub use cells::SweepCells;
+pub(crate) use axis::SweepAxis;
+pub(crate) use cells::SweepCells;
 
 /// The axes of a sweep, and the conditions that select cells from all combinations.
 #[derive(Clone, Debug)]
@@ -29,31 +30,29 @@ pub struct Sweep {
 
 impl Sweep {
     /// The maximum number of axes.
-    pub const MAX_AXES: usize = 16;
+    pub(crate) const MAX_AXES: usize = 16;
     /// The maximum number of values of one axis.
-    pub const MAX_VALUES: usize = 100_000;
+    pub(crate) const MAX_VALUES: usize = 100_000;
     /// The maximum number of combinations.
-    pub const MAX_COMBINATIONS: u64 = 10_000_000;
+    pub(crate) const MAX_COMBINATIONS: u64 = 10_000_000;
 
     /// Removes `[sweep]` from the document and adds the arguments of `--sweep` and `--where`. An axis on the command line
     /// replaces the one with the same path in the file. Without any axis, there is one combination.
-    ///
-    /// The error is a text that lists all errors.
     pub fn extract(
         document: &mut Document,
-        sweeps: &[String],
+        sweeps: &[Assignment],
         conditions: &[String],
-    ) -> Result<Sweep, String> {
+    ) -> Result<Sweep, Error> {
         let diagnostics = Diagnostics::default();
         let sweep = reading::extract_sweep(document, sweeps, conditions, &diagnostics);
         match sweep {
             Some(sweep) if diagnostics.count() == 0 => Ok(sweep),
-            _ => Err(document.render(diagnostics)),
+            _ => Err(document.error(diagnostics)),
         }
     }
 
     /// The axes: first the named cases, then the others in the order of the file. The last one changes fastest.
-    pub fn axes(&self) -> &[SweepAxis] {
+    pub(crate) fn axes(&self) -> &[SweepAxis] {
         &self.axes
     }
 
@@ -63,7 +62,7 @@ impl Sweep {
     }
 
     /// For each axis, the index of its value in the combination `position`.
-    pub fn value_indices(&self, position: u64) -> Vec<usize> {
+    pub(crate) fn value_indices(&self, position: u64) -> Vec<usize> {
         let mut remaining = position;
         let mut indices = vec![0; self.axes.len()];
         for (index, axis) in indices.iter_mut().zip(&self.axes).rev() {
@@ -90,7 +89,7 @@ impl Sweep {
     }
 
     /// The document of a combination.
-    pub fn document(&self, base: &Document, position: u64) -> Result<Document, String> {
+    pub(crate) fn document(&self, base: &Document, position: u64) -> Result<Document, Error> {
         let mut document = base.clone();
         let indices = self.value_indices(position);
         let axes = self.axes.iter().zip(&indices);
@@ -102,7 +101,7 @@ impl Sweep {
             document.insert(steps, value.clone(), key).map_err(|reason| {
                 let diagnostics = Diagnostics::default();
                 diagnostics.add(key, reason, None);
-                self.with_cell_name(base.render(diagnostics), position)
+                self.with_cell_name(base.error(diagnostics), position)
             })?;
         }
         Ok(document)
@@ -112,12 +111,12 @@ impl Sweep {
     ///
     /// If the document alone decides the conditions, an excluded scenario may be invalid. Otherwise the scenario is read, and
     /// the conditions are checked with all defaults.
-    pub fn scenario(
+    pub(crate) fn scenario(
         &self,
         base: &Document,
         input_files: &InputFiles,
         position: u64,
-    ) -> Result<Option<Scenario>, String> {
+    ) -> Result<Option<Scenario>, Error> {
         self.filtered_scenario(base, input_files, position, None)
     }
 
@@ -129,7 +128,7 @@ impl Sweep {
     }
 
     /// Adds the name of the cell to an error message.
-    fn with_cell_name(&self, error: String, position: u64) -> String {
+    fn with_cell_name(&self, error: Error, position: u64) -> Error {
         if self.axes.is_empty() {
             return error;
         }
@@ -138,7 +137,7 @@ impl Sweep {
         let texts: Vec<String> = labelled
             .map(|(column, label)| format!("{} = {}", printable(&column), printable(&label)))
             .collect();
-        format!("{error}\nthe error is in the cell {}", texts.join(", "))
+        error.with_context(format!("the error is in the cell {}", texts.join(", ")))
     }
 }
 

@@ -16,8 +16,10 @@ mod tests;
 mod timeout;
 mod wrong_opinions;
 
-pub use claim::{ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit};
-pub use prediction::{Prediction, timeout_range};
+pub use claim::PredictedValue;
+pub(crate) use claim::{ClaimTopic, Observable, TheoryClaim, ValueUnit};
+pub use prediction::Prediction;
+pub(crate) use prediction::timeout_range;
 pub use wrong_opinions::wrong_opinions_per_pair_day;
 
 use crate::engine::traits::Latency;
@@ -25,7 +27,7 @@ use crate::metrics::RunRecord;
 use crate::scenario::Scenario;
 
 /// All claims about a scenario. The runs, if there are any, only tell how long nodes were up.
-pub fn theory_claims(scenario: &Scenario, records: &[RunRecord]) -> Vec<TheoryClaim> {
+pub(crate) fn theory_claims(scenario: &Scenario, records: &[RunRecord]) -> Vec<TheoryClaim> {
     let mut claims = vec![messages::messages_per_second(scenario, up_share(scenario, records))];
     claims.extend(detection::detection_claims(scenario));
     claims.extend(wrong_opinions::false_positive_claims(scenario, records));

@@ -13,10 +13,10 @@ use crate::config::{Table, TableDeclaration, TableReader, defaults};
 use crate::engine::cluster::Cluster;
 use crate::engine::traits::{Properties, Topology};
 use crate::units::time::Span;
-pub use model::{
+pub(crate) use model::{
     Cost, DetectionModel, EventTraffic, Initiator, Predictable, TopologyModel, TrafficPattern, WaitsFor,
 };
-pub use shared::heartbeat_schedule::{DueTime, HeartbeatSchedule, IntervalMode, Phase};
+pub(crate) use shared::heartbeat_schedule::{DueTime, HeartbeatSchedule, IntervalMode, Phase};
 
 crate::family! {
     /// The `[topology]` table. Its `kind` is one of these names.
@@ -33,7 +33,7 @@ crate::family! {
 
 /// What a topology needs to know while it reads its keys.
 #[derive(Clone, Copy, Debug)]
-pub struct TopologyReadContext<'a> {
+pub(crate) struct TopologyReadContext<'a> {
     /// The keys that all topologies have.
     pub heartbeat_schedule: HeartbeatSchedule,
     /// Whether the interval is given in the scenario.
@@ -58,7 +58,7 @@ impl TopologyReadContext<'_> {
 }
 
 /// A generic function that takes a topology of any type.
-pub trait TopologyVisitor {
+pub(crate) trait TopologyVisitor {
     /// The result of the function.
     type Output;
     /// Calls the function.
@@ -67,7 +67,7 @@ pub trait TopologyVisitor {
 
 impl TopologyConfig {
     /// Reads the `[topology]` table.
-    pub fn read_for(
+    pub(crate) fn read_for(
         table: &mut TableReader<'_>,
         members: Option<u32>,
         regions: &[(String, Range<u32>)],
@@ -80,12 +80,12 @@ impl TopologyConfig {
     }
 
     /// All keys of the `[topology]` table.
-    pub fn table() -> TableDeclaration {
+    pub(crate) fn table() -> TableDeclaration {
         TopologyConfig::declaration().with_part(<HeartbeatSchedule as Table>::declaration())
     }
 
     /// The names of the kinds of messages that it sends.
-    pub fn message_kinds(&self) -> &'static [&'static str] {
+    pub(crate) fn message_kinds(&self) -> &'static [&'static str] {
         struct MessageKinds;
         impl TopologyVisitor for MessageKinds {
             type Output = &'static [&'static str];
@@ -97,7 +97,7 @@ impl TopologyConfig {
     }
 
     /// The nodes of a cluster with so many members.
-    pub fn cluster(&self, members: u32) -> Cluster {
+    pub(crate) fn cluster(&self, members: u32) -> Cluster {
         struct ClusterOf(u32);
         impl TopologyVisitor for ClusterOf {
             type Output = Cluster;
@@ -109,7 +109,7 @@ impl TopologyConfig {
     }
 
     /// What the engine needs to know about it in this cluster.
-    pub fn properties(&self, cluster: Cluster) -> Properties {
+    pub(crate) fn properties(&self, cluster: Cluster) -> Properties {
         struct PropertiesIn(Cluster);
         impl TopologyVisitor for PropertiesIn {
             type Output = Properties;
@@ -121,7 +121,7 @@ impl TopologyConfig {
     }
 
     /// How it behaves in this cluster, for predictions.
-    pub fn model(&self, cluster: Cluster) -> TopologyModel {
+    pub(crate) fn model(&self, cluster: Cluster) -> TopologyModel {
         self.implementation().model(cluster)
     }
 }

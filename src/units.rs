@@ -1,6 +1,6 @@
 //! Time, frequencies, ranges, and how numbers are written.
 
-pub mod frequency;
-pub mod numbers;
-pub mod range;
-pub mod time;
+pub(crate) mod frequency;
+pub(crate) mod numbers;
+pub(crate) mod range;
+pub(crate) mod time;

@@ -49,7 +49,7 @@ fn on_hbsim(pending: u32, holds: u64) -> f64 {
         queue.push(Time::from_nanos(ahead.draw()), event);
     }
     time_holds(pending, holds, || {
-        if let Some((time, event)) = queue.pop() {
+        if let Some((time, event)) = queue.pop_before(Time::NEVER, |_| ()) {
             queue.push(Time::from_nanos(time.nanos() + ahead.draw()), event);
         }
     })

@@ -2,154 +2,87 @@
 
 use std::path::{Path, PathBuf};
 
-use super::arguments::{CompareArguments, ComparisonInput, OutputFormat};
-use super::error::{CliError, print_to_stderr};
-use super::execution::Execution;
-use crate::config::printable;
-use crate::metrics::RunRecord;
-use crate::output::{ComparedScenario, Summary, comparison_report, write_comparison};
-use crate::report::Report;
-use crate::runner::{CellResult, Experiment, Plan, ScenarioText};
-use crate::scenario::Scenario;
+use clap::Args;
 
-pub(super) fn compare(arguments: &CompareArguments) -> Result<(), CliError> {
-    let output = &arguments.options.output;
-    let inputs = ComparisonInputs::read(arguments)?;
-    print_warnings(&inputs.scenarios, output.quiet);
-    let mut execution = start(arguments, &inputs.scenarios, &inputs.paths)?;
-    let compared = inputs.simulate(&mut execution)?;
-    print_notes(arguments, &compared);
-    if let Some(folder) = execution.folder() {
-        write_comparison(folder, &compared, output.all_columns)?;
-        execution.finish_folder([("digests", digests(&compared))])?;
+use super::experiment::ExperimentOptions;
+use super::inputs::{Overrides, read_scenario};
+use super::printing::Status;
+use crate::commands::{Job, Request};
+use crate::error::{Error, printable};
+use crate::files::ResultsFolder;
+use crate::scenario::built_in;
+use crate::storage::StoredResults;
+
+#[derive(Debug, Args)]
+pub(super) struct CompareArguments {
+    /// Scenario files, folders of scenarios, folders of results, or built-in scenarios and groups: same-crashes (six topologies), same-heartbeats (eight detectors), systems (real systems). All are compared with the first one
+    #[arg(required = true, value_name = "SCENARIO")]
+    scenarios: Vec<String>,
+    #[command(flatten)]
+    overrides: Overrides,
+    #[command(flatten)]
+    options: ExperimentOptions,
+}
+
+pub(super) fn compare(arguments: &CompareArguments) -> Result<Status, Error> {
+    let (sources, overrides) = (&arguments.scenarios, &arguments.overrides);
+    if sources.iter().filter(|name| *name == "-").count() > 1 {
+        return Err(Error::invalid(
+            "standard input can be used only once; write one of the scenarios to a file",
+        ));
     }
-    let data = Summary::table(compared.iter().map(|one| &one.summary));
-    let report = Report { data, ..comparison_report(&compared, execution.experiment.command.clone()) };
-    let reported = execution.write_report(&report);
-    // The result is printed even if the report could not be written.
-    reported.and(output.print(&report))
-}
-
-/// The scenarios to compare.
-#[derive(Default)]
-struct ComparisonInputs {
-    scenarios: Vec<Scenario>,
-    /// The runs of scenarios that are already simulated, with their numbers.
-    finished: Vec<(u32, Vec<RunRecord>)>,
-    /// The files and folders that were read.
-    paths: Vec<PathBuf>,
-}
-
-impl ComparisonInputs {
-    fn read(arguments: &CompareArguments) -> Result<ComparisonInputs, CliError> {
-        let mut inputs = ComparisonInputs::default();
-        for input in arguments.inputs()? {
-            match input {
-                ComparisonInput::Scenario(source) => {
-                    inputs.scenarios.push(source.read()?);
-                    inputs.paths.extend(source.input_paths(&[]));
-                }
-                ComparisonInput::Results(folder) => {
-                    let (scenario, records) = read_results(&folder)?;
-                    inputs.finished.push((inputs.scenarios.len() as u32, records));
-                    inputs.scenarios.push(scenario);
-                    inputs.paths.push(folder);
-                }
+    let changes = overrides.read()?;
+    let (mut scenarios, mut stored) = (Vec::new(), Vec::new());
+    for source in sources {
+        if ResultsFolder::contains_results(Path::new(source)) {
+            reject_changes_of_results(overrides, source)?;
+            let results = StoredResults::open(Path::new(source))?;
+            let cell = scenarios.len() as u32;
+            scenarios.push(results.scenario()?);
+            stored.push((cell, results));
+        } else {
+            for name in scenarios_in(source)?.unwrap_or_else(|| vec![source.clone()]) {
+                scenarios.push(read_scenario(&name, changes.clone())?);
             }
         }
-        Ok(inputs)
     }
+    let job = Job::prepare(Request::Compare { scenarios, sources: sources.clone() })?;
+    let folders = sources.iter().map(PathBuf::from).filter(|path| ResultsFolder::contains_results(path));
+    arguments.options.execute_with(&job, folders.collect(), &mut |execution| {
+        stored.iter_mut().try_for_each(|(cell, results)| results.copy_runs(*cell, &mut execution.journal))
+    })
+}
 
-    /// Simulates all scenarios that have no results yet.
-    fn simulate(self, execution: &mut Execution<'_>) -> Result<Vec<ComparedScenario>, CliError> {
-        let plan = Plan::of_scenarios(self.scenarios, false);
-        for (cell, records) in self.finished {
-            for record in records {
-                execution.journal().add(plan.run_id(cell, record.number), &record)?;
+fn reject_changes_of_results(overrides: &Overrides, results: &str) -> Result<(), Error> {
+    if overrides.is_empty() {
+        return Ok(());
+    }
+    let results = printable(results);
+    Err(Error::invalid(format!("options such as --set and --in cannot change the results in {results}"))
+        .with_help(format!("to simulate the scenario again, use {results}/scenario.toml")))
+}
+
+/// The scenarios in a folder or in a built-in group; `None` for a single scenario.
+fn scenarios_in(name: &str) -> Result<Option<Vec<String>>, Error> {
+    let path = Path::new(name);
+    // A folder with the name of a built-in scenario may contain its results.
+    if path.is_dir() && built_in::find(name).is_none() {
+        let failed = |error| Error::system(format!("cannot read {}: {error}", printable(name)));
+        let mut names = Vec::new();
+        for entry in std::fs::read_dir(path).map_err(failed)? {
+            let file = entry.map_err(failed)?.path();
+            if file.extension().is_some_and(|extension| extension == "toml") {
+                names.push(file.to_string_lossy().into_owned());
             }
         }
-        execution.simulate(&plan, &mut [])?;
-        compared_scenarios(&plan, execution)
+        names.sort_unstable();
+        if names.is_empty() {
+            let name = printable(name);
+            return Err(Error::invalid(format!("there are no scenarios in the folder {name}")));
+        }
+        return Ok(Some(names));
     }
-}
-
-/// Starts a comparison of these scenarios, which include all changes.
-pub(super) fn start<'a>(
-    arguments: &'a CompareArguments,
-    scenarios: &[Scenario],
-    inputs: &[PathBuf],
-) -> Result<Execution<'a>, CliError> {
-    let text = |scenario: &Scenario| {
-        let text = scenario.to_resolved_toml().map_err(|error| CliError::System(error.to_string()))?;
-        Ok(ScenarioText { name: scenario.name.clone(), text, files: scenario.files.clone() })
-    };
-    let texts = scenarios.iter().map(text).collect::<Result<_, CliError>>()?;
-    Execution::start(
-        Experiment::new(arguments.command(), Vec::new(), texts),
-        &arguments.options,
-        inputs,
-        None,
-    )
-}
-
-/// Summarises the runs of each scenario.
-pub(super) fn compared_scenarios(
-    plan: &Plan,
-    execution: &mut Execution<'_>,
-) -> Result<Vec<ComparedScenario>, CliError> {
-    let results = (0..plan.cells()).map(|cell| execution.result(plan, cell));
-    let results = results.collect::<Result<Vec<CellResult>, CliError>>()?;
-    // After a budget has ended, only runs that all scenarios have are compared.
-    let common = results.iter().map(|result| result.records.len()).min().unwrap_or(0);
-    let is_partial = results.iter().any(|result| result.needs_more_runs);
-    let planned = results.iter().map(|result| result.scenario.replications).min().unwrap_or(0);
-    execution.report_budget(common as u64, planned.into(), "runs of each scenario")?;
-    let compared = |CellResult { scenario, records, .. }: &CellResult| {
-        ComparedScenario::of(scenario, if is_partial { &records[..common] } else { records })
-    };
-    Ok(results.iter().map(compared).collect())
-}
-
-/// The digest of each scenario, for the manifest.
-pub(super) fn digests<'a>(compared: impl IntoIterator<Item = &'a ComparedScenario>) -> toml::Value {
-    let digests = compared.into_iter().map(|one| toml::Value::from(one.summary.digest.to_string()));
-    digests.collect::<Vec<_>>().into()
-}
-
-/// The scenario in a folder of results, and the records of its runs.
-pub(super) fn read_results(folder: &Path) -> Result<(Scenario, Vec<RunRecord>), CliError> {
-    let mut execution = Execution::of_results(folder)?;
-    let scenarios = execution.experiment.read_scenarios().map_err(CliError::InvalidInput)?;
-    if !execution.experiment.command.starts_with("hbsim run ") {
-        let folder = printable(&folder.to_string_lossy());
-        return Err(CliError::InvalidInput(format!(
-            "error: {folder} contains the results of several scenarios; only results of hbsim run can be compared\n  = to \
-             see them, use hbsim report {folder}"
-        )));
-    }
-    let CellResult { scenario, records, .. } = execution.result(&Plan::of_scenarios(scenarios, false), 0)?;
-    Ok((scenario, records))
-}
-
-pub(super) fn print_warnings<'a>(scenarios: impl IntoIterator<Item = &'a Scenario>, quiet: bool) {
-    for scenario in scenarios.into_iter().filter(|_| !quiet) {
-        let warnings = scenario.warnings().into_iter();
-        warnings.for_each(|warning| print_to_stderr(format_args!("warning: {}: {warning}", scenario.name)));
-    }
-}
-
-/// Prints notes to standard error that CSV and JSON cannot contain.
-fn print_notes(arguments: &CompareArguments, compared: &[ComparedScenario]) {
-    let output = &arguments.options.output;
-    if output.format == OutputFormat::Table {
-        return;
-    }
-    // That the scenarios have different crashes is important enough to ignore --quiet.
-    if !output.quiet || ComparedScenario::first_with_other_crashes(compared).is_some() {
-        print_to_stderr(ComparedScenario::crashes_text(compared));
-    }
-    let too_few = compared.iter().any(|one| one.summary.replications < 10);
-    if too_few && !output.quiet {
-        print_to_stderr("warning: 95 % intervals are unreliable with fewer than 10 runs");
-    }
+    let built_in = built_in::scenarios_in(name.trim_end_matches('/'));
+    let names: Vec<String> = built_in.map(|built_in| built_in.name.to_owned()).collect();
+    Ok(Some(names).filter(|names| !names.is_empty()))
 }

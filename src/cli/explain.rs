@@ -1,58 +1,33 @@
 //! `hbsim explain`: shows theoretical predictions and compares them with the simulation.
 
-use std::io;
+use clap::Args;
 
-use super::arguments::{ExplainArguments, ExplanationFormat};
-use super::error::{CliError, print, print_to_stderr};
-use super::progress::Progress;
-use super::signals::stop_on_interrupt;
-use crate::engine::simulation::RunControl;
-use crate::metrics::RunRecord;
-use crate::output::{Explanation, Summary};
-use crate::report::to_text;
-use crate::runner::{Journal, Plan, RunSink, Runner, Shard};
-use crate::scenario::Scenario;
+use super::inputs::ScenarioArguments;
+use super::printing::{ExplanationFormat, Status};
+use super::session::{Resources, with_progress};
+use crate::commands::Request;
+use crate::error::Error;
 
-/// Returns success even if the simulation contradicts a prediction.
-pub(super) fn explain(arguments: &ExplainArguments) -> Result<(), CliError> {
-    let scenario = arguments.source.read()?;
-    if !arguments.quiet {
-        scenario.warnings().iter().for_each(|warning| print_to_stderr(format_args!("warning: {warning}")));
-    }
-    let explanation = match arguments.run {
-        true => {
-            let records = simulate(arguments, &scenario)?;
-            Explanation::with_runs(&scenario, &Summary::of(&scenario, &records), &records)
-        }
-        false => Explanation::of(&scenario),
-    };
-    print(match arguments.format {
-        ExplanationFormat::Text => to_text(&explanation.report(), true),
-        ExplanationFormat::Json => explanation.json()?,
-    })
+#[derive(Debug, Args)]
+pub(super) struct ExplainArguments {
+    #[command(flatten)]
+    scenario: ScenarioArguments,
+    /// Also simulate the scenario, and check each prediction against the runs
+    #[arg(long)]
+    run: bool,
+    #[command(flatten)]
+    resources: Resources,
+    /// The output format
+    #[arg(long, value_enum, default_value_t = ExplanationFormat::Text)]
+    format: ExplanationFormat,
+    /// Print only errors to standard error
+    #[arg(long, short)]
+    quiet: bool,
 }
 
-/// Simulates all runs.
-fn simulate(arguments: &ExplainArguments, scenario: &Scenario) -> Result<Vec<RunRecord>, CliError> {
-    let plan = Plan::of_scenarios(vec![scenario.clone()], false);
-    let threads = arguments.resources.threads(&plan, true)?;
-    let control = RunControl::default();
-    stop_on_interrupt(&control);
-    let _progress = Progress::show(&control, !arguments.quiet);
-    let mut runs = RunsWithPairs(Vec::new());
-    let runner = Runner { plan: &plan, shard: Shard::ALL, precision: None, threads, by_run: false };
-    runner.run(&mut Journal::in_memory(), &control, &mut [&mut runs])?;
-    Ok(runs.0)
-}
-
-/// Keeps the statistics of pairs, which some predictions are compared with.
-struct RunsWithPairs(Vec<RunRecord>);
-
-impl RunSink for RunsWithPairs {
-    fn add(&mut self, record: &RunRecord) -> io::Result<()> {
-        let mut record = record.clone();
-        record.drop_details();
-        self.0.push(record);
-        Ok(())
-    }
+pub(super) fn explain(arguments: &ExplainArguments) -> Result<Status, Error> {
+    let request = Request::Explain { scenario: arguments.scenario.read()?, simulate: arguments.run };
+    let report =
+        with_progress(arguments.resources.session(), arguments.quiet, |session| session.answer(&request))?;
+    arguments.format.print(&report, arguments.quiet)
 }

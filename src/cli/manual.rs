@@ -1,19 +1,18 @@
 //! `hbsim completions` and `hbsim man`: shell completions and the manual page.
 
-use clap::CommandFactory;
+use clap::Command;
 
-use super::arguments::Cli;
-use super::error::{CliError, print};
+use super::printing::{Status, print};
+use crate::error::Error;
 
-pub(super) fn completions(shell: clap_complete::Shell) -> Result<(), CliError> {
+pub(super) fn completions(mut all: Command, shell: clap_complete::Shell) -> Result<Status, Error> {
     let mut text = Vec::new();
-    clap_complete::generate(shell, &mut Cli::command(), "hbsim", &mut text);
+    clap_complete::generate(shell, &mut all, "hbsim", &mut text);
     print(String::from_utf8_lossy(&text))
 }
 
-pub(super) fn man() -> Result<(), CliError> {
+pub(super) fn man(mut all: Command) -> Result<Status, Error> {
     let mut text = Vec::new();
-    let mut all = Cli::command();
     all.build();
     // One page for the program, then one for each command.
     let commands = all.get_subcommands().filter(|command| command.get_name() != "help").cloned();

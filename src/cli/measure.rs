@@ -4,8 +4,10 @@ use std::path::PathBuf;
 
 use clap::{ArgGroup, Args};
 
-use super::arguments::LogFiles;
-use super::error::{CliError, print, print_notes};
+use super::inputs::LogFiles;
+use super::printing::{Status, print, print_to_stderr};
+use crate::commands::{Request, Session};
+use crate::error::Error;
 use crate::files::create_new;
 
 #[derive(Debug, Args)]
@@ -18,11 +20,11 @@ pub(super) struct MeasureArguments {
     out: Option<PathBuf>,
 }
 
-pub(super) fn measure(arguments: &MeasureArguments) -> Result<(), CliError> {
-    let measurements = arguments.logs.read().map_err(CliError::InvalidInput)?;
-    print_notes(&measurements.notes());
-    match &arguments.out {
-        Some(file) => Ok(create_new(file, &measurements.to_conditions())?),
-        None => print(measurements.to_conditions()),
-    }
+pub(super) fn measure(arguments: &MeasureArguments) -> Result<Status, Error> {
+    let (ping, gc) = arguments.logs.read()?;
+    let report = Session::new().answer(&Request::Measure { ping, gc })?;
+    report.remarks.iter().for_each(|remark| print_to_stderr(&remark.text));
+    let Some(file) = &arguments.out else { return print(report) };
+    create_new(file, &report.to_text(false))?;
+    Ok(Status::Success)
 }

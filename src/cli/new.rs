@@ -1,24 +1,33 @@
 //! `hbsim new`: writes a commented scenario to start from.
 
-use super::arguments::NewArguments;
-use super::error::{CliError, print, print_to_stderr};
+use std::path::PathBuf;
+
+use clap::Args;
+
+use super::printing::{Status, print, print_to_stderr};
+use crate::error::Error;
 use crate::files::create_new;
 
 /// The scenario that `hbsim new` writes.
-pub(crate) const SCENARIO_TEMPLATE: &str = include_str!("starter.toml");
+const SCENARIO_TEMPLATE: &str = include_str!("starter.toml");
 
-pub(super) fn new(arguments: &NewArguments) -> Result<(), CliError> {
+#[derive(Debug, Args)]
+pub(super) struct NewArguments {
+    /// The file to write, or - for standard output
+    #[arg(default_value = "scenario.toml")]
+    file: PathBuf,
+}
+
+pub(super) fn new(arguments: &NewArguments) -> Result<Status, Error> {
     let file = &arguments.file;
     if file.as_os_str() == "-" {
         return print(SCENARIO_TEMPLATE);
     }
-    let text = SCENARIO_TEMPLATE.replace("scenario.toml", &file.display().to_string());
     if file.exists() {
-        let reason =
-            format!("error: {} already exists\n  = use another name: hbsim new NAME.toml", file.display());
-        return Err(CliError::InvalidInput(reason));
+        return Err(Error::invalid(format!("{} already exists", file.display()))
+            .with_help("use another name: hbsim new NAME.toml"));
     }
-    create_new(file, &text)?;
+    create_new(file, &SCENARIO_TEMPLATE.replace("scenario.toml", &file.display().to_string()))?;
     print_to_stderr(format_args!("wrote {0}; run it with: hbsim run {0}", file.display()));
-    Ok(())
+    Ok(Status::Success)
 }

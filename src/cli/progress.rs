@@ -1,113 +1,70 @@
-//! Shows the progress of long simulations, and stops them when their time is over.
+//! Shows the progress of long simulations.
 
-#![allow(clippy::disallowed_types, reason = "this module measures time; results do not depend on it")]
+use std::sync::Once;
+use std::time::Duration;
 
-use std::io::{self, IsTerminal, Write};
-use std::sync::atomic::Ordering;
-use std::sync::mpsc::{self, RecvTimeoutError};
-use std::thread::{Builder, JoinHandle};
-use std::time::{Duration, Instant};
+use indicatif::{ProgressBar, ProgressStyle};
 
-use super::check::rough_duration;
-use super::error::print_to_stderr;
-use crate::engine::simulation::RunControl;
+use super::printing::print_to_stderr;
+use crate::engine::control::Progress;
+use crate::units::numbers::rough_duration;
 
-/// A thread that observes simulations until this value is dropped.
-pub(super) struct Progress {
-    thread: Option<(mpsc::Sender<()>, JoinHandle<()>)>,
-}
-
-const REFRESH_INTERVAL: Duration = Duration::from_millis(100);
 /// The bar appears after this time, so that short simulations show none.
 const SHOW_BAR_AFTER: Duration = Duration::from_millis(500);
 /// Without a terminal, the remaining time is printed once after this time, if it is long.
 const ESTIMATE_AFTER: Duration = Duration::from_secs(5);
 const LONG_S: f64 = 60.0;
-const BAR_WIDTH: usize = 32;
+const STEPS: u64 = 1_000;
 
-impl Progress {
-    /// Shows the progress if `is_shown`.
-    pub(super) fn show(control: &RunControl, is_shown: bool) -> Progress {
-        // If the system allows no more threads, nothing is shown.
-        Progress::start(control, is_shown, None).unwrap_or(Progress { thread: None })
-    }
-
-    /// Also stops the simulations at the deadline.
-    pub(super) fn start(
-        control: &RunControl,
-        is_shown: bool,
-        deadline: Option<Instant>,
-    ) -> io::Result<Progress> {
-        if !is_shown && deadline.is_none() {
-            return Ok(Progress { thread: None });
-        }
-        let control = control.clone();
-        if deadline.is_some_and(|deadline| deadline <= Instant::now()) {
-            control.stop.store(true, Ordering::Relaxed);
-        }
-        let (done, done_receiver) = mpsc::channel();
-        let thread = Builder::new().spawn(move || observe(&control, is_shown, deadline, &done_receiver))?;
-        Ok(Progress { thread: Some((done, thread)) })
-    }
+/// A bar on standard error.
+pub(super) struct ProgressDisplay {
+    bar: ProgressBar,
+    estimate: Once,
 }
 
-fn observe(control: &RunControl, is_shown: bool, deadline: Option<Instant>, done: &mpsc::Receiver<()>) {
-    let started = Instant::now();
-    let has_bar = is_shown && io::stderr().is_terminal();
-    let mut needs_estimate = is_shown && !has_bar;
-    while matches!(done.recv_timeout(REFRESH_INTERVAL), Err(RecvTimeoutError::Timeout)) {
-        if deadline.is_some_and(|deadline| deadline <= Instant::now()) {
-            control.stop.store(true, Ordering::Relaxed);
-        }
-        if control.stop.load(Ordering::Relaxed) {
-            break;
-        }
-        let elapsed = started.elapsed();
-        if has_bar && elapsed > SHOW_BAR_AFTER {
-            let _ = write!(io::stderr(), "\r{}\x1b[K", bar(control, elapsed.as_secs_f64()));
-        }
-        if needs_estimate && elapsed > ESTIMATE_AFTER {
-            needs_estimate = false;
-            let left = seconds_left(share_done(control), elapsed.as_secs_f64());
-            if left.is_finite() && left > LONG_S {
-                print_to_stderr(format_args!("note: about {} left", rough_duration(left)));
-            }
-        }
+impl ProgressDisplay {
+    pub(super) fn new() -> ProgressDisplay {
+        let style = ProgressStyle::with_template("{bar:24} {percent:>3} %  {wide_msg}").expect("it is valid");
+        ProgressDisplay { bar: ProgressBar::new(STEPS).with_style(style), estimate: Once::new() }
     }
-    if has_bar {
-        let _ = write!(io::stderr(), "\r\x1b[K");
-    }
-}
 
-fn share_done(control: &RunControl) -> f64 {
-    let [done, planned] =
-        [&control.done_work, &control.planned_work].map(|work| work.load(Ordering::Relaxed));
-    (done as f64 / planned.max(1) as f64).min(1.0)
+    pub(super) fn update(&self, progress: Progress) {
+        if progress.events == 0 {
+            // The time that was spent waiting for a journal says nothing about the speed.
+            self.bar.reset_elapsed();
+        }
+        let elapsed = self.bar.elapsed();
+        if elapsed < SHOW_BAR_AFTER || self.bar.is_finished() {
+            return;
+        }
+        if !self.bar.is_hidden() {
+            self.bar.set_position((progress.share_done * STEPS as f64) as u64);
+            self.bar.set_message(message(progress, elapsed));
+        } else if elapsed > ESTIMATE_AFTER {
+            self.estimate.call_once(|| {
+                if let Some(left @ LONG_S..) = seconds_left(progress, elapsed) {
+                    print_to_stderr(format_args!("note: about {} left", rough_duration(left)));
+                }
+            });
+        }
+    }
+
+    /// Removes the bar for good.
+    pub(super) fn finish(&self) {
+        self.bar.finish_and_clear();
+    }
 }
 
 /// The remaining time, measured by what was done so far.
-fn seconds_left(share_done: f64, elapsed_s: f64) -> f64 {
-    elapsed_s * (1.0 - share_done) / share_done
+fn seconds_left(Progress { share_done, .. }: Progress, elapsed: Duration) -> Option<f64> {
+    (share_done > 0.0).then(|| elapsed.as_secs_f64() * (1.0 - share_done) / share_done)
 }
 
-/// The bar, the event rate and the remaining time.
-fn bar(control: &RunControl, elapsed_s: f64) -> String {
-    let share = share_done(control);
-    let rate = control.events.load(Ordering::Relaxed) as f64 / elapsed_s / 1e6;
-    let left = seconds_left(share, elapsed_s);
-    let left = if left.is_finite() { format!(", {} left", rough_duration(left)) } else { String::new() };
-    let full = "=".repeat((share * BAR_WIDTH as f64) as usize);
-    format!("{full:BAR_WIDTH$} {:3.0} %  {rate:.1} million events/s{left}", share * 100.0)
-}
-
-impl Drop for Progress {
-    fn drop(&mut self) {
-        if let Some((done, thread)) = self.thread.take() {
-            drop(done);
-            // A panic in this thread is ignored.
-            let _ = thread.join();
-        }
-    }
+/// The event rate and the remaining time.
+fn message(progress: Progress, elapsed: Duration) -> String {
+    let rate = progress.events as f64 / elapsed.as_secs_f64() / 1e6;
+    let left = seconds_left(progress, elapsed).map(|left| format!(", {} left", rough_duration(left)));
+    format!("{rate:.1} million events/s{}", left.unwrap_or_default())
 }
 
 #[cfg(test)]
@@ -116,17 +73,12 @@ mod tests {
 
     #[test]
     fn the_bar_shows_rate_and_time_left() {
-        for (events, done, text) in [
-            (20_000_000, 500, " 25 %  10.0 million events/s, 6 s left"),
-            (70_000_000, 2_000, "100 %  35.0 million events/s, less than a second left"),
-            (0, 0, "  0 %  0.0 million events/s"),
+        for (events, share_done, text) in [
+            (20_000_000, 0.25, "10.0 million events/s, 6 s left"),
+            (70_000_000, 1.0, "35.0 million events/s, less than a second left"),
+            (0, 0.0, "0.0 million events/s"),
         ] {
-            let control = RunControl::default();
-            control.events.store(events, Ordering::Relaxed);
-            control.done_work.store(done, Ordering::Relaxed);
-            control.planned_work.store(2_000, Ordering::Relaxed);
-            let bar = bar(&control, 2.0);
-            assert!(bar.ends_with(text), "{bar}");
+            assert_eq!(message(Progress { share_done, events }, Duration::from_secs(2)), text);
         }
     }
 }

@@ -2,7 +2,8 @@
 
 use clap::{Args, ValueEnum};
 
-use super::error::{CliError, print};
+use super::printing::{Status, print};
+use crate::error::Error;
 use crate::scenario::{conditions_schema, scenario_schema};
 
 #[derive(Debug, Args)]
@@ -21,7 +22,7 @@ enum SchemaSubject {
     Conditions,
 }
 
-pub(super) fn schema(arguments: &SchemaArguments) -> Result<(), CliError> {
+pub(super) fn schema(arguments: &SchemaArguments) -> Result<Status, Error> {
     print(match arguments.what {
         SchemaSubject::Scenarios => scenario_schema(),
         SchemaSubject::Conditions => conditions_schema(),

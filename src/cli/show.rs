@@ -1,38 +1,44 @@
 //! `hbsim show`: prints a scenario, optionally with all defaults.
 
-use super::arguments::{ScenarioSource, ShowArguments};
-use super::error::{CliError, print};
-use crate::sweep::Sweep;
+use std::path::Path;
 
-pub(super) fn show(arguments: &ShowArguments) -> Result<(), CliError> {
-    // The files of built-in scenarios can be printed, too, so that users can copy them together with the scenario.
-    if let Some(text) = arguments.source.built_in_file().filter(|_| !arguments.resolved) {
-        return print(text);
-    }
-    if let Some(conditions) = arguments.source.built_in_conditions() {
-        if arguments.resolved || arguments.source.has_overrides() {
-            let reason = "error: conditions are not a scenario, so they can only be printed without options";
-            return Err(CliError::InvalidInput(reason.to_owned()));
-        }
-        return print(conditions.text);
-    }
-    let text = arguments.source.text()?;
-    if !arguments.resolved {
-        if arguments.source.has_overrides() {
-            let reason = "error: show prints the original file\n  = add --resolved to apply --set, --nodes, --seed \
-                          and --replications";
-            return Err(CliError::InvalidInput(reason.to_owned()));
-        }
-        return check_scenario(&arguments.source, &text).and_then(|()| print(text));
-    }
-    let resolved = arguments.source.read_with(&text, None)?.to_resolved_toml();
-    print(resolved.map_err(|error| CliError::System(format!("cannot write the scenario as TOML: {error}")))?)
+use clap::Args;
+
+use super::inputs::ScenarioArguments;
+use super::printing::{Status, print};
+use crate::error::Error;
+use crate::scenario::built_in;
+
+#[derive(Debug, Args)]
+pub(super) struct ShowArguments {
+    #[command(flatten)]
+    scenario: ScenarioArguments,
+    /// Include all defaults
+    #[arg(long)]
+    resolved: bool,
 }
 
-/// Checks a scenario, or the first cell of a sweep.
-fn check_scenario(source: &ScenarioSource, text: &str) -> Result<(), CliError> {
-    let mut document = source.document(text, None)?;
-    let sweep = Sweep::extract(&mut document, &[], &[]).map_err(CliError::InvalidInput)?;
-    let first = sweep.cells(&document, &source.files()).next().transpose();
-    first.map(drop).map_err(CliError::InvalidInput)
+pub(super) fn show(arguments: &ShowArguments) -> Result<Status, Error> {
+    let ScenarioArguments { scenario: name, overrides } = &arguments.scenario;
+    if !Path::new(name).exists() {
+        // The files of built-in scenarios can be printed, too, so that users can copy them together with the scenario.
+        if let Some(text) = built_in::find_file(name).filter(|_| !arguments.resolved) {
+            return print(text);
+        }
+        if let Some(conditions) = built_in::find_conditions(name) {
+            let reason = "conditions are not a scenario, so they can only be printed without options";
+            let has_options = arguments.resolved || !overrides.is_empty();
+            return if has_options { Err(Error::invalid(reason)) } else { print(conditions.text) };
+        }
+    }
+    let input = arguments.scenario.read()?;
+    if arguments.resolved {
+        return print(input.resolved()?.text);
+    }
+    if !overrides.is_empty() {
+        return Err(Error::invalid("show prints the original file")
+            .with_help("add --resolved to apply --set, --nodes, --seed and --replications"));
+    }
+    input.read_first_cell()?;
+    print(input.text)
 }

@@ -1,16 +1,14 @@
 //! Turns signals into orderly ends.
 
-#[cfg(not(target_family = "wasm"))]
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 #[cfg(not(target_family = "wasm"))]
 use signal_hook::{consts, flag};
 
-use crate::engine::simulation::RunControl;
-
-/// Stops the runs after Ctrl-C or a request to terminate.
+/// Sets a flag after Ctrl-C or a request to terminate.
 #[cfg(not(target_family = "wasm"))]
-pub(super) fn stop_on_interrupt(control: &RunControl) {
+pub(super) fn set_on_interrupt(is_interrupted: &Arc<AtomicBool>) {
     let signals = [
         consts::SIGINT,
         consts::SIGTERM,
@@ -19,12 +17,12 @@ pub(super) fn stop_on_interrupt(control: &RunControl) {
     ];
     for signal in signals {
         // Without a handler, the signal kills the process, which is safe, too.
-        let _ = flag::register(signal, Arc::clone(&control.stop));
+        let _ = flag::register(signal, Arc::clone(is_interrupted));
     }
 }
 
 #[cfg(target_family = "wasm")]
-pub(super) fn stop_on_interrupt(_: &RunControl) {}
+pub(super) fn set_on_interrupt(_: &Arc<AtomicBool>) {}
 
 /// Ends with exit code 3 where the system would kill the process because of a limit.
 pub(super) fn report_system_limits() {

@@ -6,7 +6,7 @@ use std::ops::Bound;
 
 use serde::Serialize;
 
-use super::table::TableReader;
+use super::table_reader::TableReader;
 use super::value_type::{Bounds, UNBOUNDED, ValueType};
 use super::values::FromValue;
 
@@ -41,7 +41,6 @@ use super::values::FromValue;
 /// Rules between keys follow the struct. `one_of [every] or [bucket];` says which keys must be given together.
 /// `check function;` names a function that is called if all keys are valid. It reports what is wrong otherwise, and can
 /// complete the value.
-#[macro_export]
 macro_rules! table {
     (
         $(#[doc = $about:literal])+ $(#[derive($($derive:ident),+)])?
@@ -128,10 +127,12 @@ macro_rules! table {
     (@key $type:ty; ;) => { $crate::config::keys_of::<$type>() };
 }
 
+pub(crate) use table;
+
 /// A table of the scenario file. Implemented by [`table!`](crate::table) and [`family!`](crate::family).
 ///
 /// `Context` is what it needs to know about the rest of the scenario.
-pub trait Table<Context = ()>: Sized {
+pub(crate) trait Table<Context = ()>: Sized {
     /// All keys, for the schema and the manual.
     fn declaration() -> TableDeclaration;
 
@@ -140,11 +141,11 @@ pub trait Table<Context = ()>: Sized {
 }
 
 /// Sets of keys, of which exactly one must be given.
-pub type KeySets = &'static [&'static [&'static str]];
+pub(crate) type KeySets = &'static [&'static [&'static str]];
 
 /// What a table can contain.
 #[derive(Clone, Debug)]
-pub struct TableDeclaration {
+pub(crate) struct TableDeclaration {
     /// The name of its type, which is unique.
     pub name: &'static str,
     /// What it is for.
@@ -161,7 +162,7 @@ pub struct TableDeclaration {
 
 /// A key of a table.
 #[derive(Clone, Debug)]
-pub struct KeyDeclaration {
+pub(crate) struct KeyDeclaration {
     /// Its name.
     pub name: &'static str,
     /// What it means.
@@ -176,7 +177,7 @@ pub struct KeyDeclaration {
 
 /// What stands for a missing key.
 #[derive(Clone, Debug, PartialEq)]
-pub enum DefaultValue {
+pub(crate) enum DefaultValue {
     /// Nothing: the key must be given.
     Required,
     /// Nothing.
@@ -189,36 +190,36 @@ pub enum DefaultValue {
 
 impl TableDeclaration {
     /// All keys that do not depend on `kind`.
-    pub fn all_keys(&self) -> Vec<&KeyDeclaration> {
+    pub(crate) fn all_keys(&self) -> Vec<&KeyDeclaration> {
         self.keys.iter().chain(self.parts.iter().flat_map(TableDeclaration::all_keys)).collect()
     }
 
     /// All groups of alternatives that do not depend on `kind`.
-    pub fn all_key_sets(&self) -> Vec<KeySets> {
+    pub(crate) fn all_key_sets(&self) -> Vec<KeySets> {
         let of_parts = self.parts.iter().flat_map(TableDeclaration::all_key_sets);
         self.key_sets.iter().copied().chain(of_parts).collect()
     }
 
     /// The keys that depend on `kind`; empty without this key.
-    pub fn all_kinds(&self) -> &[(&'static str, TableDeclaration)] {
+    pub(crate) fn all_kinds(&self) -> &[(&'static str, TableDeclaration)] {
         let kinds = || self.parts.iter().map(TableDeclaration::all_kinds).find(|kinds| !kinds.is_empty());
         if self.kinds.is_empty() { kinds().unwrap_or_default() } else { &self.kinds }
     }
 
     /// A table without keys.
-    pub fn new(name: &'static str, about: &'static str) -> TableDeclaration {
+    pub(crate) fn new(name: &'static str, about: &'static str) -> TableDeclaration {
         let (keys, parts, kinds, key_sets) = Default::default();
         TableDeclaration { name, about, keys, parts, kinds, key_sets }
     }
 
     /// This table with the keys of another one.
-    pub fn with_part(mut self, part: TableDeclaration) -> TableDeclaration {
+    pub(crate) fn with_part(mut self, part: TableDeclaration) -> TableDeclaration {
         self.parts.push(part);
         self
     }
 
     /// This table with a key that code reads in its own way.
-    pub fn with(
+    pub(crate) fn with(
         mut self,
         name: &'static str,
         about: &'static str,
@@ -231,7 +232,7 @@ impl TableDeclaration {
 }
 
 /// How the value of a key is read, and what stands for it if it is missing.
-pub struct Key<T> {
+pub(crate) struct Key<T> {
     /// `None` if the key is required.
     default: Option<T>,
     default_text: Option<&'static str>,
@@ -242,23 +243,23 @@ pub struct Key<T> {
 }
 
 /// A key that must be given. The error message shows the example, which is TOML; a text needs no quotes.
-pub fn required<T>(example: &'static str) -> Key<T> {
+pub(crate) fn required<T>(example: &'static str) -> Key<T> {
     Key { example: Some(example), ..Key::new(None) }
 }
 
 /// A key with a default.
-pub fn default<T>(value: T) -> Key<T> {
+pub(crate) fn default<T>(value: T) -> Key<T> {
     Key::new(Some(value))
 }
 
 /// A key that can be left out.
-pub fn optional<T>() -> Key<Option<T>> {
+pub(crate) fn optional<T>() -> Key<Option<T>> {
     Key::new(Some(None))
 }
 
 impl<T> Key<T> {
     /// The key itself, of which the compiler now knows the type.
-    pub fn typed(key: Key<T>) -> Key<T> {
+    pub(crate) fn typed(key: Key<T>) -> Key<T> {
         key
     }
 
@@ -267,52 +268,52 @@ impl<T> Key<T> {
     }
 
     /// The value must be above `limit`. Durations are compared in seconds, lists by their length.
-    pub fn above(self, limit: impl Into<f64>) -> Key<T> {
+    pub(crate) fn above(self, limit: impl Into<f64>) -> Key<T> {
         Key { bounds: (Bound::Excluded(limit.into()), self.bounds.1), ..self }
     }
 
     /// The value must be at least `limit`.
-    pub fn at_least(self, limit: impl Into<f64>) -> Key<T> {
+    pub(crate) fn at_least(self, limit: impl Into<f64>) -> Key<T> {
         Key { bounds: (Bound::Included(limit.into()), self.bounds.1), ..self }
     }
 
     /// The value must be below `limit`.
-    pub fn below(self, limit: impl Into<f64>) -> Key<T> {
+    pub(crate) fn below(self, limit: impl Into<f64>) -> Key<T> {
         Key { bounds: (self.bounds.0, Bound::Excluded(limit.into())), ..self }
     }
 
     /// The value must be at most `limit`.
-    pub fn at_most(self, limit: impl Into<f64>) -> Key<T> {
+    pub(crate) fn at_most(self, limit: impl Into<f64>) -> Key<T> {
         Key { bounds: (self.bounds.0, Bound::Included(limit.into())), ..self }
     }
 
     /// The value must be within these limits.
-    pub fn between(self, min: impl Into<f64>, max: impl Into<f64>) -> Key<T> {
+    pub(crate) fn between(self, min: impl Into<f64>, max: impl Into<f64>) -> Key<T> {
         self.at_least(min).at_most(max)
     }
 
     /// An example for error messages, as for [`required`].
-    pub fn such_as(self, example: &'static str) -> Key<T> {
+    pub(crate) fn such_as(self, example: &'static str) -> Key<T> {
         Key { example: Some(example), ..self }
     }
 
     /// Describes a default that depends on other keys, for the schema and the manual.
-    pub fn or(self, default: &'static str) -> Key<T> {
+    pub(crate) fn or(self, default: &'static str) -> Key<T> {
         Key { default_text: Some(default), ..self }
     }
 
     /// The key has no effect without another one.
-    pub fn needs(self, other: &'static str) -> Key<T> {
+    pub(crate) fn needs(self, other: &'static str) -> Key<T> {
         Key { needs: Some(other), ..self }
     }
 
     /// A common wrong name of this key.
-    pub fn misnamed(self, wrong_name: &'static str) -> Key<T> {
+    pub(crate) fn misnamed(self, wrong_name: &'static str) -> Key<T> {
         Key { wrong_name: Some(wrong_name), ..self }
     }
 
     /// Adds the key to a declaration.
-    pub fn declare<C>(self, table: &mut TableDeclaration, name: &'static str, about: &'static str)
+    pub(crate) fn declare<C>(self, table: &mut TableDeclaration, name: &'static str, about: &'static str)
     where
         T: FromValue<C> + Serialize,
     {
@@ -332,7 +333,7 @@ impl<T> Key<T> {
     }
 
     /// Reads the key. `None` if it is invalid, or missing and required.
-    pub fn read<C>(
+    pub(crate) fn read<C>(
         self,
         table: &mut TableReader<'_>,
         name: &'static str,
@@ -365,16 +366,16 @@ fn report_without_effect(table: &TableReader<'_>, name: &'static str, needed: &'
 }
 
 /// The keys of another table, which are written in the same table.
-pub struct KeysOf<T>(PhantomData<T>);
+pub(crate) struct KeysOf<T>(PhantomData<T>);
 
 /// The keys of another table, for fields whose value is converted.
-pub fn keys_of<T>() -> KeysOf<T> {
+pub(crate) fn keys_of<T>() -> KeysOf<T> {
     KeysOf(PhantomData)
 }
 
 impl<T> KeysOf<T> {
     /// Adds them to a declaration.
-    pub fn declare<C>(self, table: &mut TableDeclaration, _: &'static str, _: &'static str)
+    pub(crate) fn declare<C>(self, table: &mut TableDeclaration, _: &'static str, _: &'static str)
     where
         T: Table<C>,
     {
@@ -382,7 +383,7 @@ impl<T> KeysOf<T> {
     }
 
     /// Reads them.
-    pub fn read<C>(
+    pub(crate) fn read<C>(
         self,
         table: &mut TableReader<'_>,
         _: &'static str,
@@ -397,14 +398,20 @@ impl<T> KeysOf<T> {
 }
 
 /// A field that is not a key.
-pub struct NotAKey;
+pub(crate) struct NotAKey;
 
 impl NotAKey {
     /// Does nothing.
-    pub fn declare<C>(self, _: &mut TableDeclaration, _: &'static str, _: &'static str) {}
+    pub(crate) fn declare<C>(self, _: &mut TableDeclaration, _: &'static str, _: &'static str) {}
 
     /// Does nothing.
-    pub fn read<C>(self, _: &mut TableReader<'_>, _: &'static str, _: &'static str, _: &C) -> Option<()> {
+    pub(crate) fn read<C>(
+        self,
+        _: &mut TableReader<'_>,
+        _: &'static str,
+        _: &'static str,
+        _: &C,
+    ) -> Option<()> {
         Some(())
     }
 }

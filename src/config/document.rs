@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use toml::de::{DeTable, DeValue};
 
-use super::diagnostic::{Diagnostic, Diagnostics, SourceFile, SourceLocation, printable, render_all};
+use super::Assignment;
+use crate::error::{Diagnostic, Diagnostics, Error, SourceFile, SourceLocation, printable};
 
 /// A parsed TOML file with the changes of the command line.
 #[derive(Clone, Debug)]
@@ -58,10 +59,10 @@ const MAX_PATH_STEPS: usize = 64;
 
 impl Document {
     /// The maximum size of a file in bytes.
-    pub const MAX_BYTES: usize = 1 << 20;
+    pub(crate) const MAX_BYTES: usize = 1 << 20;
 
     /// Decodes the content of a file. Of a large file, one byte more than `MAX_BYTES` is enough.
-    pub fn decode_text(name: &str, bytes: &[u8]) -> Result<String, String> {
+    pub fn decode_text(name: &str, bytes: &[u8]) -> Result<String, Error> {
         if bytes.len() > Self::MAX_BYTES {
             return Err(too_large_error(name));
         }
@@ -74,11 +75,11 @@ impl Document {
             reason: "this is not UTF-8 text".to_owned(),
             help: Some("a scenario is a TOML file; save it as UTF-8".to_owned()),
         };
-        Err(render_all(name, &[diagnostic]))
+        Err(Error::in_document(name, vec![diagnostic]))
     }
 
     /// Parses a TOML text. The error lists all syntax errors.
-    pub fn parse(name: &str, text: &str) -> Result<Document, String> {
+    pub fn parse(name: &str, text: &str) -> Result<Document, Error> {
         if text.len() > Self::MAX_BYTES {
             return Err(too_large_error(name));
         }
@@ -107,7 +108,7 @@ impl Document {
             diagnostics.add(&origin, format!("this is not TOML: {message}"), syntax_help(message));
         }
         if diagnostics.count() > 0 {
-            return Err(render_all(name, &diagnostics.into_sorted()));
+            return Err(Error::in_document(name, diagnostics.into_sorted()));
         }
         let origin = SourceLocation::Document;
         let kind = ValueKind::Table(read_entries(table.get_ref(), &locate));
@@ -119,71 +120,49 @@ impl Document {
         &self.root
     }
 
-    /// Applies the argument `path=value` of `--set`. The value is TOML; a string needs no quotes:
-    /// `--set topology.interval=5s`.
-    pub fn set(&mut self, argument: &str) -> Result<(), String> {
-        let source = format!("--set {argument}");
-        match argument.split_once('=') {
-            Some((path, text)) => self.set_value(&source, path, text),
-            None => {
-                let help = "write --set path=value, such as --set topology.interval=5s";
-                Err(argument_error(&source, "`=` is missing".to_owned(), Some(help.to_owned())))
-            }
-        }
-    }
-
-    /// Applies `--set`, `--seed` and `--replications`.
-    pub fn apply_arguments(
-        &mut self,
-        sets: &[String],
-        seed: Option<u64>,
-        replications: Option<u32>,
-    ) -> Result<(), String> {
-        sets.iter().try_for_each(|set| self.set(set))?;
-        for (key, number) in [("seed", seed), ("replications", replications.map(u64::from))] {
-            if let Some(number) = number {
-                self.set_value(&format!("--{key} {number}"), key, &number.to_string())?;
-            }
-        }
-        Ok(())
+    /// Applies `path=value`. The value is TOML; a string needs no quotes: `topology.interval=5s`.
+    pub fn set(&mut self, argument: &str) -> Result<(), Error> {
+        let Assignment { key, value } = Assignment::parse("--set", argument)?;
+        self.set_value(&format!("--set {argument}"), &key, &value)
     }
 
     /// Sets the value at `path`. `source` is the argument that asks for it, as error messages show it.
-    pub fn set_value(&mut self, source: &str, path: &str, text: &str) -> Result<(), String> {
-        let to_message = |reason: String| argument_error(source, reason, None);
+    pub(crate) fn set_value(&mut self, source: &str, path: &str, text: &str) -> Result<(), Error> {
+        let to_error = |reason: String| Error::in_argument(source, reason);
         let origin = SourceLocation::Argument(source.into());
-        let value = Value::from_argument(text, &origin).map_err(to_message)?;
-        let steps = parse_path(path).map_err(to_message)?;
-        insert_at(&mut self.root, &steps, value, &origin).map_err(to_message)
+        let value = Value::from_argument(text, &origin).map_err(to_error)?;
+        let steps = parse_path(path).map_err(to_error)?;
+        insert_at(&mut self.root, &steps, value, &origin).map_err(to_error)
     }
 
     /// Sets the value at the path `steps`. Tables that are created on the way get the location `key`.
-    pub fn insert(&mut self, steps: &[String], value: Value, key: &SourceLocation) -> Result<(), String> {
+    pub(crate) fn insert(
+        &mut self,
+        steps: &[String],
+        value: Value,
+        key: &SourceLocation,
+    ) -> Result<(), String> {
         insert_at(&mut self.root, steps, value, key)
     }
 
     /// The file with its name and content.
-    pub fn file(&self) -> &Arc<SourceFile> {
+    pub(crate) fn file(&self) -> &Arc<SourceFile> {
         &self.file
     }
 
     /// Removes the key at a path, and the tables that are empty without it.
-    pub fn remove(&mut self, path: &str) -> Option<TableEntry> {
+    pub(crate) fn remove(&mut self, path: &str) -> Option<TableEntry> {
         remove_at(&mut self.root, path)
     }
 
-    /// Formats the errors that were found while this document was read.
-    pub fn render(&self, diagnostics: Diagnostics) -> String {
-        render_all(&self.file.name, &diagnostics.into_sorted())
+    /// The errors that were found while this document was read.
+    pub(crate) fn error(&self, diagnostics: Diagnostics) -> Error {
+        Error::in_document(&self.file.name, diagnostics.into_sorted())
     }
 }
 
-fn argument_error(argument: &str, reason: String, help: Option<String>) -> String {
-    Diagnostic { location: SourceLocation::Argument(argument.into()), reason, help }.render("")
-}
-
 /// The steps of a path such as `topology.interval`.
-pub fn parse_path(path: &str) -> Result<Vec<String>, String> {
+pub(crate) fn parse_path(path: &str) -> Result<Vec<String>, String> {
     let steps: Vec<String> = path.trim().split('.').map(|step| step.trim().to_owned()).collect();
     if steps.iter().any(String::is_empty) || steps.len() > MAX_PATH_STEPS {
         return Err(format!("`{}` is not a path such as topology.interval", printable(path)));
@@ -248,7 +227,7 @@ fn syntax_help(message: &str) -> Option<String> {
     Some(help.to_owned())
 }
 
-fn too_large_error(name: &str) -> String {
+fn too_large_error(name: &str) -> Error {
     let diagnostic = Diagnostic {
         location: SourceLocation::Document,
         reason: "the file is larger than 1 MiB, the limit for a scenario".to_owned(),
@@ -256,7 +235,7 @@ fn too_large_error(name: &str) -> String {
             "put long lists of latencies into a separate file: { kind = \"empirical\", file = … }".to_owned(),
         ),
     };
-    render_all(name, &[diagnostic])
+    Error::in_document(name, vec![diagnostic])
 }
 
 type LocationOf<'a> = dyn Fn(&Range<usize>) -> SourceLocation + 'a;
@@ -295,7 +274,7 @@ fn read_kind(value: &DeValue<'_>, locate: &LocationOf<'_>) -> ValueKind {
 
 impl Value {
     /// Parses a value from the command line: TOML, or a string without quotes.
-    pub fn from_argument(text: &str, origin: &SourceLocation) -> Result<Value, String> {
+    pub(crate) fn from_argument(text: &str, origin: &SourceLocation) -> Result<Value, String> {
         let text = text.trim();
         let locate = |_: &Range<usize>| origin.clone();
         let kind = match DeValue::parse(text) {
@@ -309,7 +288,7 @@ impl Value {
     }
 
     /// Whether a table is written inline in braces, not as `[table]` or with dotted keys.
-    pub fn is_inline_table(&self) -> bool {
+    pub(crate) fn is_inline_table(&self) -> bool {
         match &self.origin {
             SourceLocation::File { file, start, .. } => {
                 file.text.get(*start..).is_some_and(|text| text.starts_with('{'))
@@ -319,7 +298,7 @@ impl Value {
     }
 
     /// The location of a part of this string, or of the whole string if it contains escapes.
-    pub fn location_of(&self, part: &Range<usize>) -> SourceLocation {
+    pub(crate) fn location_of(&self, part: &Range<usize>) -> SourceLocation {
         if let (ValueKind::Text(text), SourceLocation::File { file, start, end }) = (&self.kind, &self.origin)
             && *end == start + text.len() + 2
             && file.text.get(start + 1..end - 1) == Some(text)
@@ -342,7 +321,7 @@ impl Value {
 
 impl ValueKind {
     /// The value in words, for error messages.
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         match self {
             ValueKind::Table(_) => "a table".to_owned(),
             ValueKind::List(items) if items.is_empty() => "an empty list".to_owned(),

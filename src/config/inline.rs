@@ -38,7 +38,7 @@ impl Display for ValueKind {
 }
 
 /// The entries of a table, with `kind` first.
-pub fn kind_first<'a>(
+pub(crate) fn kind_first<'a>(
     entries: impl IntoIterator<Item = (&'a String, &'a TableEntry)> + Clone,
 ) -> impl Iterator<Item = (&'a String, &'a TableEntry)> {
     let kind = entries.clone().into_iter().filter(|(key, _)| *key == "kind");

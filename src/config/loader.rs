@@ -17,27 +17,33 @@ pub struct FileLoader {
 /// Where to find the files that scenarios name. Many scenarios can share it.
 #[derive(Clone, Debug, Default)]
 pub struct InputFiles {
-    folder: PathBuf,
-    /// Files that are built into hbsim, with their names. They take precedence.
-    built_in: &'static [(&'static str, &'static str)],
-    /// Files that are already in memory. If set, no others are searched.
-    preloaded: Option<Arc<[InputFile]>>,
+    /// Files in memory. They take precedence.
+    in_memory: Arc<[InputFile]>,
+    /// Where all other files are. Without it, the disk is never read.
+    folder: Option<PathBuf>,
     /// Files read from the folder. The cells of a sweep name the same files again and again.
     cache: Arc<Mutex<BTreeMap<String, Arc<str>>>>,
 }
 
-/// A file that a scenario names.
+/// A text with the name of its file: a log, conditions, or a file that a scenario names.
 #[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
 pub struct InputFile {
-    /// Its name in the scenario.
+    /// Its name.
     pub name: String,
     /// Its content.
     pub text: Arc<str>,
 }
 
+impl InputFile {
+    /// A file with this name and content.
+    pub fn new(name: &str, text: &str) -> InputFile {
+        InputFile { name: name.to_owned(), text: text.into() }
+    }
+}
+
 /// Why a file cannot be loaded.
 #[derive(Clone, Debug)]
-pub struct FileError {
+pub(crate) struct FileError {
     /// What is wrong.
     pub reason: String,
     /// What to do about it.
@@ -56,43 +62,40 @@ impl<S: Into<InputFiles>> From<S> for FileLoader {
 impl From<&Path> for InputFiles {
     /// Searches for files in this folder.
     fn from(folder: &Path) -> InputFiles {
-        InputFiles { folder: folder.to_path_buf(), ..InputFiles::default() }
+        InputFiles::new(Vec::new(), Some(folder.to_path_buf()))
     }
 }
 
 impl InputFiles {
-    /// The files of a built-in scenario, and those of the current folder, which `--set` can name.
-    pub fn built_in(files: &'static [(&'static str, &'static str)]) -> InputFiles {
-        InputFiles { built_in: files, ..InputFiles::default() }
+    /// These files, and those in a folder.
+    pub(crate) fn new(in_memory: Vec<InputFile>, folder: Option<PathBuf>) -> InputFiles {
+        InputFiles { in_memory: in_memory.into(), folder, cache: Arc::default() }
     }
 
     /// Only these files.
-    pub fn from_files(files: Vec<InputFile>) -> InputFiles {
-        InputFiles { preloaded: Some(files.into()), ..InputFiles::default() }
+    pub(crate) fn from_files(files: Vec<InputFile>) -> InputFiles {
+        InputFiles::new(files, None)
     }
 
     /// The content of the file `name`.
     fn text_of(&self, name: &str) -> Result<Arc<str>, FileError> {
-        if let Some(files) = &self.preloaded {
-            let found = files.iter().find(|file| file.name == name).map(|file| Arc::clone(&file.text));
-            return found.ok_or_else(|| FileError {
-                reason: format!("there is no file {} in the stored results", name.escape_debug()),
-                help: "use one of the files that the scenario used when the results were stored".to_owned(),
-            });
-        }
-        match self.built_in.iter().find(|(built_in, _)| *built_in == name) {
-            Some((_, text)) => Ok((*text).into()),
-            None => self.read_from_folder(name),
+        match (self.in_memory.iter().find(|file| file.name == name), &self.folder) {
+            (Some(file), _) => Ok(Arc::clone(&file.text)),
+            (None, Some(folder)) => self.read_from_folder(name, folder),
+            (None, None) => Err(FileError {
+                reason: format!("there is no file {}", name.escape_debug()),
+                help: "add it to the files of the request".to_owned(),
+            }),
         }
     }
 
     /// The content of a file in the folder. Each file is read only once.
-    fn read_from_folder(&self, name: &str) -> Result<Arc<str>, FileError> {
+    fn read_from_folder(&self, name: &str, folder: &Path) -> Result<Arc<str>, FileError> {
         let mut cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(text) = cache.get(name) {
             return Ok(Arc::clone(text));
         }
-        let text: Arc<str> = read(name, &self.folder)?.into();
+        let text: Arc<str> = read(name, folder)?.into();
         cache.insert(name.to_owned(), Arc::clone(&text));
         Ok(text)
     }
@@ -100,7 +103,7 @@ impl InputFiles {
 
 impl FileLoader {
     /// The content of the file that the scenario calls `name`.
-    pub fn load(&self, name: &str) -> Result<Arc<str>, FileError> {
+    pub(crate) fn load(&self, name: &str) -> Result<Arc<str>, FileError> {
         if let Some(file) = self.loaded.borrow().iter().find(|file| file.name == name) {
             return Ok(Arc::clone(&file.text));
         }
@@ -110,7 +113,7 @@ impl FileLoader {
     }
 
     /// All files that were loaded, in the order of first use.
-    pub fn into_loaded(self) -> Vec<InputFile> {
+    pub(crate) fn into_loaded(self) -> Vec<InputFile> {
         self.loaded.into_inner()
     }
 }

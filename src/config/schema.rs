@@ -22,7 +22,7 @@ const UNIT_PATTERN: &str = "(ns|us|µs|μs|ms|s|m|h|d)";
 const RATE_PATTERN: &str = r"^\s*([0-9]+(\.[0-9]*)?|\.[0-9]+)\s*/\s*(s|second|m|min|minute|h|hour|d|day)\s*$";
 
 /// The definitions of all tables below this one, for both layers.
-pub fn definitions(table: &TableDeclaration) -> Map<String, Value> {
+pub(crate) fn definitions(table: &TableDeclaration) -> Map<String, Value> {
     let mut tables = BTreeMap::new();
     collect_tables(table, &mut tables);
     let both = |table: &TableDeclaration| {
@@ -42,7 +42,7 @@ fn collect_tables(table: &TableDeclaration, found: &mut BTreeMap<&'static str, T
 }
 
 /// A reference to a definition.
-pub fn reference(name: &str) -> Value {
+pub(crate) fn reference(name: &str) -> Value {
     json!({ "$ref": format!("#/definitions/{name}") })
 }
 
@@ -51,7 +51,7 @@ fn required_name(table: &TableDeclaration) -> String {
 }
 
 /// The first layer: which keys the table can have.
-pub fn allowed_keys(table: &TableDeclaration) -> Value {
+pub(crate) fn allowed_keys(table: &TableDeclaration) -> Value {
     let mut properties: Map<String, Value> =
         table.all_keys().into_iter().map(|key| (key.name.to_owned(), property(key))).collect();
     let kinds = table.all_kinds();
@@ -107,7 +107,7 @@ fn property(key: &KeyDeclaration) -> Value {
 }
 
 /// The second layer: which keys are required.
-pub fn required_keys(table: &TableDeclaration) -> Value {
+pub(crate) fn required_keys(table: &TableDeclaration) -> Value {
     let mut schema = requirements(table);
     let kinds = table.all_kinds();
     if !kinds.is_empty() {
@@ -157,7 +157,7 @@ fn conditional_on_kind(schemas: Vec<(&str, Value)>) -> Value {
 }
 
 /// Whether a table has one of these kinds.
-pub fn has_kind(kinds: &[&str]) -> Value {
+pub(crate) fn has_kind(kinds: &[&str]) -> Value {
     json!({ "properties": { "kind": { "enum": kinds } }, "required": ["kind"], "additionalProperties": true })
 }
 
@@ -172,7 +172,7 @@ fn one_key_set(sets: KeySets) -> Value {
 }
 
 /// The JSON schema of a type.
-pub fn type_schema(value_type: &ValueType) -> Value {
+pub(crate) fn type_schema(value_type: &ValueType) -> Value {
     match value_type {
         ValueType::Text { pattern: None, .. } => json!({ "type": "string" }),
         ValueType::Text { pattern: Some(pattern), .. } => json!({ "type": "string", "pattern": pattern }),
@@ -219,7 +219,7 @@ fn bounded(mut schema: Value, (low, high): Bounds, [min, max]: [&str; 2]) -> Val
 }
 
 /// A pattern for durations. It also accepts durations that are too long or too precise.
-pub fn duration_pattern(positive: bool) -> String {
+pub(crate) fn duration_pattern(positive: bool) -> String {
     let any = format!(r"{NUMBER_PATTERN}\s*{UNIT_PATTERN}\s*");
     match positive {
         true => format!(r"^\s*({any})*{POSITIVE_NUMBER_PATTERN}\s*{UNIT_PATTERN}\s*({any})*$"),

@@ -3,7 +3,7 @@
 use strsim::osa_distance;
 
 /// The most similar word among `known`, if any is similar enough to be what the user meant.
-pub fn closest_match<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+pub(crate) fn closest_match<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let word = normalized(word);
     known
         .into_iter()

@@ -8,7 +8,7 @@ use super::document::ValueKind;
 
 /// The type of a value.
 #[derive(Clone, Debug)]
-pub enum ValueType {
+pub(crate) enum ValueType {
     /// A string.
     Text {
         /// What it is called, such as "text".
@@ -50,22 +50,22 @@ pub enum ValueType {
 }
 
 /// The lowest and the highest number.
-pub type Bounds = (Bound<f64>, Bound<f64>);
+pub(crate) type Bounds = (Bound<f64>, Bound<f64>);
 
 /// Any number.
-pub const UNBOUNDED: Bounds = (Bound::Unbounded, Bound::Unbounded);
+pub(crate) const UNBOUNDED: Bounds = (Bound::Unbounded, Bound::Unbounded);
 
 impl ValueType {
     /// Any string.
-    pub const TEXT: ValueType = ValueType::Text { noun: "text", pattern: None };
+    pub(crate) const TEXT: ValueType = ValueType::Text { noun: "text", pattern: None };
 
     /// A list of at least `min` values of this type.
-    pub fn list(self, min: u32) -> ValueType {
+    pub(crate) fn list(self, min: u32) -> ValueType {
         ValueType::List(Box::new(self), (Bound::Included(f64::from(min)), Bound::Unbounded))
     }
 
     /// This type with stricter bounds for its numbers, or for the length of its list.
-    pub fn with_bounds(self, (low, high): Bounds) -> ValueType {
+    pub(crate) fn with_bounds(self, (low, high): Bounds) -> ValueType {
         let stricter = |(own_low, own_high): Bounds| {
             let or = |bound, own| if bound == Bound::Unbounded { own } else { bound };
             (or(low, own_low), or(high, own_high))
@@ -85,7 +85,7 @@ impl ValueType {
     }
 
     /// The declaration of the table, or of the tables in the list.
-    pub fn table(&self) -> Option<TableDeclaration> {
+    pub(crate) fn table(&self) -> Option<TableDeclaration> {
         match self {
             ValueType::Table(declaration) => Some(declaration()),
             ValueType::List(item, _) | ValueType::Pair(item) => item.table(),

@@ -6,16 +6,16 @@ use serde::Deserialize;
 use serde::de::value::{Error, StrDeserializer};
 use serde::de::{Deserializer, IntoDeserializer, Visitor};
 
-use super::diagnostic::printable;
 use super::document::{Value, ValueKind};
-use super::table::ValuePosition;
+use super::table_reader::ValuePosition;
 use super::value_type::{Bounds, UNBOUNDED, ValueType};
+use crate::error::printable;
 use crate::units::frequency::Frequency;
 use crate::units::range::MinMax;
 use crate::units::time::Span;
 
 /// A type that can be the value of a key. `Context` is what it needs to know about the rest of the scenario.
-pub trait FromValue<Context = ()>: Sized {
+pub(crate) trait FromValue<Context = ()>: Sized {
     /// What the value can be.
     fn value_type() -> ValueType;
 
@@ -29,10 +29,10 @@ pub trait FromValue<Context = ()>: Sized {
 }
 
 /// An enum whose variants are the possible words of a key, with the names that serde gives them.
-pub trait Keyword: for<'de> Deserialize<'de> {}
+pub(crate) trait Keyword: for<'de> Deserialize<'de> {}
 
 /// The maximum of every count in a scenario: nodes, runs, misses.
-pub const MAX_COUNT: u32 = 100_000_000;
+pub(crate) const MAX_COUNT: u32 = 100_000_000;
 
 impl<C> FromValue<C> for Span {
     fn value_type() -> ValueType {

@@ -4,7 +4,7 @@ use super::{DynDetector, SilenceBeforeSuspicion, SteadyHeartbeats};
 use crate::units::time::Span;
 
 /// How to make a detector wait longer, or detect crashes sooner, and what can be predicted about it.
-pub trait Advice: DynDetector {
+pub(crate) trait Advice: DynDetector {
     /// The setting that would have kept a node trusted for `extra` longer than `silence_timeout`. `interval`
     /// is the time between heartbeats.
     fn to_wait_longer(&self, silence_timeout: Span, extra: Span, interval: Span) -> SuggestedSetting;
@@ -55,7 +55,7 @@ pub trait Advice: DynDetector {
 
 /// The key of a scenario that makes a detector wait longer.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum TimeoutKey {
+pub(crate) enum TimeoutKey {
     /// The path of a duration.
     Duration(&'static str),
     /// A number.
@@ -71,7 +71,7 @@ pub enum TimeoutKey {
 
 /// A setting that would have prevented a wrong opinion.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SuggestedSetting {
+pub(crate) struct SuggestedSetting {
     /// For a sentence: `a timeout of at least 3.42s instead of 3s`.
     pub description: String,
     /// For `--set`: `detector.timeout=3.42s`. `None` if no single key is sure to be enough.
@@ -80,7 +80,7 @@ pub struct SuggestedSetting {
 
 impl SuggestedSetting {
     /// Suggests to raise the duration `key` from `current` by at least `extra`.
-    pub fn longer_duration(key: &str, current: Span, extra: Span) -> SuggestedSetting {
+    pub(crate) fn longer_duration(key: &str, current: Span, extra: Span) -> SuggestedSetting {
         let value = in_one_unit(rounded_up(current + extra));
         let article = if key.starts_with(['a', 'e', 'i', 'o', 'u']) { "an" } else { "a" };
         SuggestedSetting {
@@ -94,13 +94,13 @@ impl SuggestedSetting {
 }
 
 /// Rounds up to whole milliseconds, or to whole microseconds below 100 ms.
-pub fn rounded_up(span: Span) -> Span {
+pub(crate) fn rounded_up(span: Span) -> Span {
     let unit = if span >= Span::from_millis(100) { 1_000_000 } else { 1_000 };
     Span::from_nanos(span.nanos().div_ceil(unit) * unit)
 }
 
 /// Formats a duration as one number of seconds, so that it needs no quotes in a shell.
-pub fn in_one_unit(span: Span) -> String {
+pub(crate) fn in_one_unit(span: Span) -> String {
     let nanos = span.nanos();
     let whole = nanos / 1_000_000_000;
     match nanos % 1_000_000_000 {

@@ -28,7 +28,7 @@ pub enum AnyHistory<'a> {
 
 impl DetectorKind {
     /// The detector for the simulation.
-    pub fn detector(&self) -> AnyDetector<'_> {
+    pub(crate) fn detector(&self) -> AnyDetector<'_> {
         let any = self.implementation().as_any_detector();
         match self {
             DetectorKind::Timeout(detector) => AnyDetector { variant: Variant::Timeout(detector), ..any },
@@ -40,7 +40,7 @@ impl DetectorKind {
 
 impl AnyDetector<'_> {
     /// The memory that is allocated for each history when it starts.
-    pub fn boxed_bytes(&self) -> usize {
+    pub(crate) fn boxed_bytes(&self) -> usize {
         const ALLOCATOR_OVERHEAD: usize = 16;
         match self.start(Time::ZERO) {
             AnyHistory::Other(history) => size_of_val(&*history) + ALLOCATOR_OVERHEAD,
@@ -110,7 +110,7 @@ impl<'a> Detector for AnyDetector<'a> {
 }
 
 /// A [`Detector`] as a trait object. Every detector implements it automatically.
-pub trait DynDetector: Sync {
+pub(crate) trait DynDetector: Sync {
     /// This detector as an [`AnyDetector`].
     fn as_any_detector(&self) -> AnyDetector<'_>;
     /// Starts a history that holds a reference to this detector.

@@ -123,12 +123,12 @@ impl Misses {
     }
 
     /// If misses are counted by ticks, one of the deadlines. All others are whole intervals later.
-    pub fn tick_deadline(&self) -> Option<Time> {
+    pub(crate) fn tick_deadline(&self) -> Option<Time> {
         (self.count_by == Some(MissCounting::Ticks)).then(|| self.deadline(&self.start(Time::ZERO)))
     }
 
     /// Whether it counts the ticks of a watchdog.
-    pub fn counts_ticks(&self) -> bool {
+    pub(crate) fn counts_ticks(&self) -> bool {
         self.count_by == Some(MissCounting::Ticks)
     }
 

@@ -48,7 +48,7 @@ impl Keyword for LateHeartbeats {}
 
 impl DetectorConfig {
     /// For protocols that detect failures themselves.
-    pub fn disabled() -> DetectorConfig {
+    pub(crate) fn disabled() -> DetectorConfig {
         let kind = DetectorKind::Timeout(Timeout { timeout: Span::LONGEST });
         DetectorConfig {
             kind,
@@ -62,12 +62,12 @@ impl DetectorConfig {
     }
 
     /// Whether a heartbeat counts if a newer one has arrived before it.
-    pub fn counts_late_heartbeats(&self) -> bool {
+    pub(crate) fn counts_late_heartbeats(&self) -> bool {
         self.late_heartbeats == LateHeartbeats::Count
     }
 
     /// Whether the protocol detects failures itself.
-    pub fn is_disabled(&self) -> bool {
+    pub(crate) fn is_disabled(&self) -> bool {
         self.disabled
     }
 

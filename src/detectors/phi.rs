@@ -28,7 +28,7 @@ use super::{
 use crate::config::{Keyword, TableReader, default, optional};
 use crate::units::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival};
-pub use model::Model;
+pub(crate) use model::Model;
 
 crate::table! {
     /// The phi accrual detector: it suspects a node when a silence as long as the current one is too unlikely.
@@ -98,7 +98,7 @@ impl Phi {
     }
 
     /// The timeout after intervals with this mean and standard deviation, in seconds.
-    pub fn timeout_after(&self, mean: f64, deviation: f64) -> Span {
+    pub(crate) fn timeout_after(&self, mean: f64, deviation: f64) -> Span {
         self.timeout_after_nanos(mean * 1e9, deviation * 1e9)
     }
 

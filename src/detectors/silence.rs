@@ -4,7 +4,7 @@ use crate::units::time::Span;
 
 /// How heartbeats arrive when there are no faults.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct SteadyHeartbeats {
+pub(crate) struct SteadyHeartbeats {
     /// The time between two heartbeats.
     pub interval: Span,
     /// The mean latency in seconds.
@@ -17,7 +17,7 @@ pub struct SteadyHeartbeats {
 
 /// How long a crashed node is silent before it is suspected, if no heartbeat was lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct SilenceBeforeSuspicion {
+pub(crate) struct SilenceBeforeSuspicion {
     /// Where the silence starts.
     pub since: SilenceStart,
     /// Its minimum length.
@@ -28,14 +28,14 @@ pub struct SilenceBeforeSuspicion {
 
 impl SilenceBeforeSuspicion {
     /// A fixed timeout after the last heartbeat.
-    pub fn of(timeout: Span) -> SilenceBeforeSuspicion {
+    pub(crate) fn of(timeout: Span) -> SilenceBeforeSuspicion {
         SilenceBeforeSuspicion { since: SilenceStart::LastHeartbeat, min: timeout, max: timeout }
     }
 }
 
 /// Where a silence starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum SilenceStart {
+pub(crate) enum SilenceStart {
     /// When the last heartbeat arrived.
     LastHeartbeat,
     /// When the last request that was answered had been sent.

@@ -10,7 +10,7 @@ pub struct NodeId(pub u32);
 impl NodeId {
     /// The number as an index.
     #[inline]
-    pub const fn index(self) -> usize {
+    pub(crate) const fn index(self) -> usize {
         self.0 as usize
     }
 }
@@ -39,7 +39,7 @@ pub struct Cluster {
 
 /// The role of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum NodeRole {
+pub(crate) enum NodeRole {
     /// Is watched. In some topologies, it also watches other members.
     Member,
     /// Watches members.
@@ -52,11 +52,11 @@ pub enum NodeRole {
 
 impl NodeRole {
     /// All roles, in the order in which nodes are numbered.
-    pub const ALL: [NodeRole; 4] =
+    pub(crate) const ALL: [NodeRole; 4] =
         [NodeRole::Member, NodeRole::Monitor, NodeRole::Coordinator, NodeRole::Global];
 
     /// The first letter of the names of these nodes.
-    pub const fn name_prefix(self) -> char {
+    pub(crate) const fn name_prefix(self) -> char {
         match self {
             NodeRole::Member => 'n',
             NodeRole::Monitor => 'm',
@@ -68,28 +68,28 @@ impl NodeRole {
 
 impl Cluster {
     /// A cluster of members and the monitors that watch them.
-    pub const fn monitored(members: u32, monitors: u32) -> Cluster {
+    pub(crate) const fn monitored(members: u32, monitors: u32) -> Cluster {
         Cluster { members, monitors, coordinators: 0, globals: 0 }
     }
 
     /// A cluster of members that watch each other.
-    pub const fn of_peers(members: u32) -> Cluster {
+    pub(crate) const fn of_peers(members: u32) -> Cluster {
         Cluster::monitored(members, 0)
     }
 
     /// The number of nodes of all roles.
-    pub const fn nodes(self) -> u32 {
+    pub(crate) const fn nodes(self) -> u32 {
         self.members + self.non_members()
     }
 
     /// The number of nodes that are not members.
-    pub const fn non_members(self) -> u32 {
+    pub(crate) const fn non_members(self) -> u32 {
         self.monitors + self.coordinators + self.globals
     }
 
     /// The numbers of all nodes with this role.
     #[inline]
-    pub const fn range(self, role: NodeRole) -> Range<u32> {
+    pub(crate) const fn range(self, role: NodeRole) -> Range<u32> {
         let monitors = self.members;
         let coordinators = monitors + self.monitors;
         let globals = coordinators + self.coordinators;
@@ -103,48 +103,48 @@ impl Cluster {
 
     /// All nodes with this role.
     #[inline]
-    pub fn nodes_with_role(self, role: NodeRole) -> impl Iterator<Item = NodeId> + Clone {
+    pub(crate) fn nodes_with_role(self, role: NodeRole) -> impl Iterator<Item = NodeId> + Clone {
         node_ids(self.range(role))
     }
 
     /// All members.
     #[inline]
-    pub fn all_members(self) -> impl Iterator<Item = NodeId> + Clone {
+    pub(crate) fn all_members(self) -> impl Iterator<Item = NodeId> + Clone {
         self.nodes_with_role(NodeRole::Member)
     }
 
     /// All monitors.
     #[inline]
-    pub fn all_monitors(self) -> impl Iterator<Item = NodeId> + Clone {
+    pub(crate) fn all_monitors(self) -> impl Iterator<Item = NodeId> + Clone {
         self.nodes_with_role(NodeRole::Monitor)
     }
 
     /// The monitor `m<number>`.
-    pub const fn monitor(self, number: u32) -> NodeId {
+    pub(crate) const fn monitor(self, number: u32) -> NodeId {
         NodeId(self.members + number)
     }
 
     /// Whether `node` is a member.
     #[inline]
-    pub const fn is_member(self, node: NodeId) -> bool {
+    pub(crate) const fn is_member(self, node: NodeId) -> bool {
         node.0 < self.members
     }
 
     /// The role of `node`.
-    pub fn role(self, node: NodeId) -> NodeRole {
+    pub(crate) fn role(self, node: NodeId) -> NodeRole {
         let has_role = |role: &NodeRole| self.range(*role).contains(&node.0);
         NodeRole::ALL.into_iter().find(has_role).unwrap_or(NodeRole::Member)
     }
 
     /// The number of `node` among the nodes with the same role.
-    pub fn number(self, node: NodeId) -> u32 {
+    pub(crate) fn number(self, node: NodeId) -> u32 {
         node.0 - self.range(self.role(node)).start
     }
 
     /// The number that selects the random streams of a node. It does not depend on how many nodes of other
     /// roles there are.
     #[inline]
-    pub fn random_stream_id(self, node: NodeId) -> u64 {
+    pub(crate) fn random_stream_id(self, node: NodeId) -> u64 {
         const ROLE_BITS: u32 = 29;
         if self.is_member(node) {
             return u64::from(node.0);
@@ -159,7 +159,7 @@ impl Cluster {
     }
 
     /// The name of `node`.
-    pub fn name(self, node: NodeId) -> NodeName {
+    pub(crate) fn name(self, node: NodeId) -> NodeName {
         NodeName(self.role(node).name_prefix(), self.number(node))
     }
 }
@@ -171,7 +171,7 @@ fn node_ids(range: Range<u32>) -> impl Iterator<Item = NodeId> + Clone {
 
 /// The name of a node, such as `n12` or `m0`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct NodeName(char, u32);
+pub(crate) struct NodeName(char, u32);
 
 impl fmt::Display for NodeName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

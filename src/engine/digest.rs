@@ -23,7 +23,7 @@ impl Default for Digest {
 
 impl Digest {
     /// The digest of a text.
-    pub fn from_text(text: &str) -> Digest {
+    pub(crate) fn from_text(text: &str) -> Digest {
         let mut digest = Digest::default();
         digest.add(text.len() as u64);
         for bytes in text.as_bytes().chunks(8) {
@@ -35,7 +35,7 @@ impl Digest {
     }
 
     /// Adds a number.
-    pub fn add(&mut self, word: u64) {
+    pub(crate) fn add(&mut self, word: u64) {
         self.lanes = [
             mix(self.lanes[0] ^ word),
             mix(self.lanes[1].rotate_left(32) ^ word).wrapping_add(self.lanes[0]),
@@ -43,19 +43,19 @@ impl Digest {
     }
 
     /// Adds another digest.
-    pub fn add_digest(&mut self, other: Digest) {
+    pub(crate) fn add_digest(&mut self, other: Digest) {
         self.add(other.lanes[0]);
         self.add(other.lanes[1]);
     }
 
     /// Adds a 128-bit number.
-    pub fn add_wide(&mut self, wide: u128) {
+    pub(crate) fn add_wide(&mut self, wide: u128) {
         self.add(wide as u64);
         self.add((wide >> 64) as u64);
     }
 
     /// Adds a time, or `None` for an event that did not happen.
-    pub fn add_time(&mut self, time: Option<Time>) {
+    pub(crate) fn add_time(&mut self, time: Option<Time>) {
         self.add(time.unwrap_or(Time::NEVER).nanos());
     }
 }

@@ -14,7 +14,7 @@ use super::opinion::Opinion;
 use super::outcome::ElectionRole;
 use crate::units::time::Time;
 use lasting_events::LastingEvents;
-pub use lasting_events::Period;
+pub(crate) use lasting_events::Period;
 
 /// Something that can happen in a run.
 ///
@@ -89,7 +89,7 @@ pub struct MessageInfo {
 }
 
 /// The kind of message that says which monitor is active.
-pub const ROLE_MESSAGE: &str = "role";
+pub(crate) const ROLE_MESSAGE: &str = "role";
 
 /// What happens to a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -129,7 +129,7 @@ pub enum MessageStep {
 
 impl MessageStep {
     /// Whether the message is delayed or lost.
-    pub fn is_failure(self) -> bool {
+    pub(crate) fn is_failure(self) -> bool {
         !matches!(
             self,
             MessageStep::Sent | MessageStep::Copied | MessageStep::SentAgain | MessageStep::Received
@@ -194,7 +194,7 @@ pub struct Silence {
 
 impl Event {
     /// The nodes that take part, each with its role.
-    pub fn nodes(&self) -> impl Iterator<Item = (&'static str, NodeId)> {
+    pub(crate) fn nodes(&self) -> impl Iterator<Item = (&'static str, NodeId)> {
         let of_pair = |pair: Pair| [Some(("observer", pair.observer)), Some(("subject", pair.subject))];
         let nodes = match self {
             Event::Message { message, .. } => [Some(("from", message.from)), Some(("to", message.to))],
@@ -217,18 +217,18 @@ impl Event {
     }
 
     /// The node that the event is about, if it is about an observer and its subject.
-    pub fn subject(&self) -> Option<NodeId> {
+    pub(crate) fn subject(&self) -> Option<NodeId> {
         self.nodes().find(|(role, _)| *role == "subject").map(|(_, node)| node)
     }
 
     /// Whether a node crashes.
-    pub fn is_crash(&self) -> bool {
+    pub(crate) fn is_crash(&self) -> bool {
         matches!(self, Event::FaultStarted(fault) if matches!(fault.effect, FaultEffect::Crash { .. }))
     }
 }
 
 /// Decides whether an event is recorded, for example because of its nodes or its kind.
-pub type EventSelector = Arc<dyn Fn(&Event) -> bool + Send + Sync>;
+pub(crate) type EventSelector = Arc<dyn Fn(&Event) -> bool + Send + Sync>;
 
 /// Selects the events to record.
 #[derive(Clone)]
@@ -245,7 +245,7 @@ pub struct EventFilter {
 
 /// An event and its time.
 #[derive(Clone, Debug)]
-pub struct TimedEvent {
+pub(crate) struct TimedEvent {
     /// When it happened.
     pub at: Time,
     /// What happened.
@@ -254,7 +254,7 @@ pub struct TimedEvent {
 
 /// The events that a run has recorded.
 #[derive(Clone, Debug, Default)]
-pub struct RecordedEvents {
+pub(crate) struct RecordedEvents {
     /// Earlier events whose effects lasted when the recording began, such as faults, in order.
     pub active_before: Vec<TimedEvent>,
     /// The recorded events, in order.
@@ -267,7 +267,7 @@ pub struct RecordedEvents {
 
 impl RecordedEvents {
     /// All recorded events, including the earlier ones.
-    pub fn all(&self) -> impl Iterator<Item = &TimedEvent> {
+    pub(crate) fn all(&self) -> impl Iterator<Item = &TimedEvent> {
         self.active_before.iter().chain(&self.events)
     }
 }

@@ -15,7 +15,7 @@ use std::ops::Range;
 use crate::units::time::Time;
 
 /// Events, ordered by time.
-pub struct Queue<E> {
+pub(crate) struct Queue<E> {
     /// The start of the open slot.
     base: u64,
     /// The end of the open slot, exclusive.
@@ -81,10 +81,10 @@ struct QueueSlot {
 
 impl<E: Copy> Queue<E> {
     /// Bytes for each waiting event.
-    pub const BYTES_PER_EVENT: usize = size_of::<QueueEntry<E>>();
+    pub(crate) const BYTES_PER_EVENT: usize = size_of::<QueueEntry<E>>();
 
     /// An empty queue at time zero.
-    pub fn new() -> Queue<E> {
+    pub(crate) fn new() -> Queue<E> {
         Queue {
             base: 0,
             opened_until: 0,
@@ -101,7 +101,7 @@ impl<E: Copy> Queue<E> {
 
     /// Schedules `event` at `time`, which must not be before the last event that was removed.
     #[inline(always)]
-    pub fn push(&mut self, time: Time, event: E) {
+    pub(crate) fn push(&mut self, time: Time, event: E) {
         let entry = QueueEntry { time: time.nanos(), event };
         if entry.time < self.opened_until {
             self.opened.push(entry);
@@ -173,15 +173,15 @@ impl<E: Copy> Queue<E> {
     }
 
     /// Removes the earliest event. Simultaneous events are removed in the order in which they were scheduled.
-    #[inline]
-    pub fn pop(&mut self) -> Option<(Time, E)> {
+    #[cfg(test)]
+    fn pop(&mut self) -> Option<(Time, E)> {
         self.pop_before(Time::NEVER, |_| ())
     }
 
     /// Removes the earliest event if it is before `limit`. Calls `on_open` for each event of a slot that is
     /// opened.
     #[inline(always)]
-    pub fn pop_before(&mut self, limit: Time, on_open: impl FnMut(&E)) -> Option<(Time, E)> {
+    pub(crate) fn pop_before(&mut self, limit: Time, on_open: impl FnMut(&E)) -> Option<(Time, E)> {
         if self.unordered > 0 {
             self.order_new_events();
         }
@@ -197,12 +197,13 @@ impl<E: Copy> Queue<E> {
 
     /// Directly after an event was removed: whether another one has the same time. Ignores events scheduled since then.
     #[inline(always)]
-    pub fn has_more_at(&self, time: Time) -> bool {
+    pub(crate) fn has_more_at(&self, time: Time) -> bool {
         self.next_opened_time() == Some(time)
     }
 
     /// Whether no event is waiting.
-    pub fn is_empty(&self) -> bool {
+    #[cfg(test)]
+    fn is_empty(&self) -> bool {
         self.cursor == self.order.len() && self.unordered == 0 && self.earliest_slot().is_none()
     }
 

@@ -10,7 +10,7 @@ use crate::units::time::{Span, Time};
 
 /// The rounds that a timer causes as long as no fault occurs and all messages arrive in time.
 #[derive(Clone, Copy, Debug)]
-pub struct Exchange {
+pub(crate) struct Exchange {
     /// The kind of the first message. It is the heartbeat, unless `reply` says otherwise.
     pub kind: usize,
     /// How much larger this message is than others.
@@ -33,7 +33,7 @@ pub struct Exchange {
 
 /// The reply to the first message of a round.
 #[derive(Clone, Copy, Debug)]
-pub struct Reply {
+pub(crate) struct Reply {
     /// Its kind.
     pub kind: usize,
     /// What it means for the detector.
@@ -44,7 +44,7 @@ pub struct Reply {
 
 /// What a reply means for the detector.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ReplyMeaning {
+pub(crate) enum ReplyMeaning {
     /// Nothing: it acknowledges a heartbeat.
     Acknowledgement,
     /// It is the reply to a probe. After the timeout, it counts as missed.
@@ -55,7 +55,7 @@ pub enum ReplyMeaning {
 
 /// What the time until the next round is measured from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum IntervalStart {
+pub(crate) enum IntervalStart {
     /// The time at which the previous round was due.
     Due,
     /// This long after the first message was sent.
@@ -68,7 +68,7 @@ pub enum IntervalStart {
 
 /// When rounds must be complete, so that no timeout expires.
 #[derive(Clone, Copy, Debug)]
-pub struct RoundDeadline {
+pub(crate) struct RoundDeadline {
     /// For the first round.
     pub first: Time,
     /// For each later round, measured from the start of the round before it.
@@ -77,7 +77,7 @@ pub struct RoundDeadline {
 
 /// An interval with jitter.
 #[derive(Clone, Copy, Debug)]
-pub struct JitteredInterval {
+pub(crate) struct JitteredInterval {
     /// The interval.
     pub interval: Span,
     /// The minimum and the maximum change, as shares of the interval.
@@ -87,7 +87,7 @@ pub struct JitteredInterval {
 impl JitteredInterval {
     /// The first scheduled time after `due` that is still in the future. After a pause, missed times are skipped.
     #[inline]
-    pub fn next_due(&self, due: Time, now: Time) -> Time {
+    pub(crate) fn next_due(&self, due: Time, now: Time) -> Time {
         let next = due + self.interval;
         if next > now {
             next
@@ -98,7 +98,7 @@ impl JitteredInterval {
 
     /// Adds jitter to a scheduled time. The result is not before `now`.
     #[inline(always)]
-    pub fn with_jitter(&self, due: Time, now: Time, random: impl FnOnce() -> Random) -> Time {
+    pub(crate) fn with_jitter(&self, due: Time, now: Time, random: impl FnOnce() -> Random) -> Time {
         let Some(MinMax { min, max }) = self.jitter else { return due.max(now) };
         let share = min + (max - min) * random().fraction();
         let change = self.interval.fraction(share.abs());
@@ -111,14 +111,14 @@ impl JitteredInterval {
     }
 
     /// A random interval.
-    pub fn draw(&self, mut random: Random) -> Span {
+    pub(crate) fn draw(&self, mut random: Random) -> Span {
         let MinMax { min, max } = self.jitter.unwrap_or_default();
         self.interval.scaled(1.0 + (min + (max - min) * random.fraction()))
     }
 }
 
 /// What a topology can see when it describes an exchange. `N` is the state of a node.
-pub struct ClusterView<'a, N> {
+pub(crate) struct ClusterView<'a, N> {
     /// The node whose timer expires.
     pub me: NodeId,
     /// Its state.
@@ -133,7 +133,7 @@ pub struct ClusterView<'a, N> {
 
 /// Consecutive rounds of an exchange.
 #[derive(Debug, Default)]
-pub struct RoundTimes {
+pub(crate) struct RoundTimes {
     /// When each round starts.
     pub sent: Vec<Time>,
     /// The messages to and from each receiver.
@@ -142,7 +142,7 @@ pub struct RoundTimes {
 
 /// The messages between the sender and one receiver, by round.
 #[derive(Debug)]
-pub struct ReceiverTimes {
+pub(crate) struct ReceiverTimes {
     /// The receiver.
     pub node: NodeId,
     /// When the first message arrives.

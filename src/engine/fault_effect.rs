@@ -11,7 +11,7 @@ use crate::units::time::Span;
 
 /// A fault starts or ends.
 #[derive(Clone, Debug)]
-pub enum FaultEvent {
+pub(crate) enum FaultEvent {
     /// A fault starts.
     Begin {
         /// Identifies the fault. No two have the same number.
@@ -30,7 +30,7 @@ pub enum FaultEvent {
 
 /// What a fault affects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FaultTarget {
+pub(crate) enum FaultTarget {
     /// One node.
     Node(NodeId),
     /// The node that leads at that moment. If there is no leader, the fault does nothing.

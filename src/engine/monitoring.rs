@@ -30,24 +30,24 @@ use super::rng::{RandomPurpose, RandomStreams};
 use super::traits::{Detector, HeartbeatArrival, Opinion, Properties};
 use crate::units::time::{Span, Time};
 use channels_and_clocks::ChannelsAndClocks;
-pub use missing_messages::DropReason;
+pub(crate) use missing_messages::DropReason;
 use missing_messages::MissingMessageLog;
-pub use policy::{AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, grid_at_or_after};
-pub use quiet_pairs::QuietPair;
+pub(crate) use policy::{AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, grid_at_or_after};
+pub(crate) use quiet_pairs::QuietPair;
 use rate_limit::VerdictQueues;
-pub use rate_limit::{BYTES_PER_QUEUED_VERDICT, BYTES_PER_VERDICT_QUEUE};
+pub(crate) use rate_limit::{BYTES_PER_QUEUED_VERDICT, BYTES_PER_VERDICT_QUEUE};
 use recovery::{NOT_RECOVERING, Recovery};
 use tables::HeartbeatTables;
-pub use verdict_policy::{MassFailureAlarm, PauseGuard, VerdictLimit, VerdictPolicy, VerdictRate};
+pub(crate) use verdict_policy::{PauseGuard, VerdictLimit, VerdictPolicy};
 
 /// The number of a detector in its run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct DetectorId(pub u16);
+pub(crate) struct DetectorId(pub u16);
 
 impl DetectorId {
     /// The number as an index.
     #[inline]
-    pub const fn index(self) -> usize {
+    pub(crate) const fn index(self) -> usize {
         self.0 as usize
     }
 }
@@ -68,7 +68,7 @@ struct WatchedSubject<M> {
 ///
 /// Several failure detectors can share a run if the topology does not react to their opinions. Each comes to the same
 /// conclusions as in a run of its own.
-pub struct FailureDetector<D: Detector> {
+pub(crate) struct FailureDetector<D: Detector> {
     /// Its number in the run.
     pub id: DetectorId,
     policy: MonitoringPolicy<D>,
@@ -100,7 +100,7 @@ pub struct FailureDetector<D: Detector> {
 
 /// What the simulation must do after the detector has come to a conclusion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Notification {
+pub(crate) enum Notification {
     /// Notify the observer of its new opinion.
     OpinionChanged(Pair, Opinion),
     /// Call [`FailureDetector::declare_deaths`] at a given time.
@@ -114,7 +114,7 @@ pub enum Notification {
 
 /// An observer and a subject, by [`NodeIndex`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct IndexPair {
+pub(crate) struct IndexPair {
     /// The node that watches.
     pub observer: NodeIndex,
     /// The node that is watched.
@@ -129,13 +129,13 @@ impl IndexPair {
 
 impl<D: Detector> FailureDetector<D> {
     /// Bytes for each watched pair.
-    pub const BYTES_PER_PAIR: usize = size_of::<WatchedSubject<D::History>>();
+    pub(crate) const BYTES_PER_PAIR: usize = size_of::<WatchedSubject<D::History>>();
     /// Bytes for each suspected or dead subject of a table, in a tree that is two thirds full.
-    pub const BYTES_PER_SUSPECTED_ENTRY: usize =
+    pub(crate) const BYTES_PER_SUSPECTED_ENTRY: usize =
         size_of::<(IndexPair, WatchedSubject<D::History>, Recovery)>() * 3 / 2;
 
     /// Creates a detector in which no node watches any other yet.
-    pub fn new(
+    pub(crate) fn new(
         policy: &MonitoringPolicy<D>,
         cluster: Cluster,
         properties: &Properties,
@@ -190,7 +190,7 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// The nodes that watch a subject now.
-    pub fn current_observers_of(&self, node_order: &NodeOrder, subject: NodeIndex) -> Vec<NodeId> {
+    pub(crate) fn current_observers_of(&self, node_order: &NodeOrder, subject: NodeIndex) -> Vec<NodeId> {
         let is_watching = |observer: &NodeIndex| {
             self.watched_pairs
                 .slot(node_order, *observer, subject)
@@ -204,7 +204,7 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// An observer has started. `generation` counts its restarts.
-    pub fn observer_started(
+    pub(crate) fn observer_started(
         &mut self,
         node_order: &NodeOrder,
         observer: NodeIndex,
@@ -224,7 +224,7 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// An observer has crashed. It checks nothing any more; its last opinions remain.
-    pub fn observer_crashed(&mut self, node_order: &NodeOrder, observer: NodeIndex, now: Time) {
+    pub(crate) fn observer_crashed(&mut self, node_order: &NodeOrder, observer: NodeIndex, now: Time) {
         let FailureDetector { watched_pairs, subjects, scorer, .. } = self;
         for (slot, subject) in watched_pairs.slots_of(node_order, observer) {
             subjects[slot].next_check = Time::NEVER;
@@ -239,19 +239,19 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// How many pairs can be watched individually.
-    pub fn pair_count(&self) -> usize {
+    pub(crate) fn pair_count(&self) -> usize {
         self.subjects.len()
     }
 
     /// Whether the simulation may have to handle notifications.
-    pub fn can_notify(&self) -> bool {
+    pub(crate) fn can_notify(&self) -> bool {
         self.notifies_observers || self.verdict_queues.is_some()
     }
 
     /// Loads the state of a pair into the processor cache. With a million nodes, cache misses are most of the
     /// cost of an event, and loading the state of many pairs together is much faster.
     #[inline]
-    pub fn prefetch(&self, node_order: &NodeOrder, pair: IndexPair) {
+    pub(crate) fn prefetch(&self, node_order: &NodeOrder, pair: IndexPair) {
         if let Some(slot) = self.slot(node_order, pair) {
             std::hint::black_box(self.subjects[slot].next_check);
         }
@@ -264,7 +264,7 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// An observer starts to watch a subject and trusts it at first. Returns when to check the deadline.
-    pub fn watch(&mut self, node_order: &NodeOrder, pair: IndexPair, now: Time) -> Option<Time> {
+    pub(crate) fn watch(&mut self, node_order: &NodeOrder, pair: IndexPair, now: Time) -> Option<Time> {
         let slot = self.watched_pairs.slot_or_insert(node_order, pair.observer, pair.subject)?;
         let ids = pair.ids(node_order);
         self.scorer.reset_opinion(ids, now);
@@ -281,7 +281,7 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// An observer stops watching a subject and forgets its opinion.
-    pub fn unwatch(&mut self, node_order: &NodeOrder, pair: IndexPair, now: Time) {
+    pub(crate) fn unwatch(&mut self, node_order: &NodeOrder, pair: IndexPair, now: Time) {
         let Some(slot) = self.watched_pairs.slot(node_order, pair.observer, pair.subject) else { return };
         let ids = pair.ids(node_order);
         self.scorer.reset_opinion(ids, now);
@@ -314,7 +314,7 @@ impl<D: Detector> FailureDetector<D> {
     /// An observer has received a heartbeat. Returns the time of the next check if it is earlier than the
     /// pending one.
     #[inline(always)]
-    pub fn heartbeat_received(
+    pub(crate) fn heartbeat_received(
         &mut self,
         node_order: &NodeOrder,
         pair: IndexPair,
@@ -420,7 +420,7 @@ impl<D: Detector> FailureDetector<D> {
 
     /// A subject has not answered a request in time. Returns the time of the next check if it is earlier than
     /// the pending one.
-    pub fn reply_missed(
+    pub(crate) fn reply_missed(
         &mut self,
         node_order: &NodeOrder,
         pair: IndexPair,
@@ -444,7 +444,7 @@ impl<D: Detector> FailureDetector<D> {
 
     /// The heartbeat sent at `sent` has announced when the next one will follow. Returns the time of the next
     /// check if it is earlier than the pending one. Does nothing if that heartbeat was ignored.
-    pub fn next_heartbeat_announced(
+    pub(crate) fn next_heartbeat_announced(
         &mut self,
         node_order: &NodeOrder,
         pair: IndexPair,

@@ -4,7 +4,7 @@ mod burst_loss;
 mod degradation;
 mod delivery;
 mod link_overrides;
-pub mod partitions;
+pub(crate) mod partitions;
 mod stable_link;
 mod tcp;
 
@@ -14,13 +14,13 @@ use super::rng::{Random, RandomByTime, mix};
 use super::traits::Latency;
 use crate::config::{TableReader, default, required};
 use crate::units::time::{Span, Time};
-pub use delivery::{NetworkState, SendAttempt};
-pub use stable_link::StableLink;
-pub use tcp::{SegmentId, Settled, TcpConnections};
+pub(crate) use delivery::{NetworkState, SendAttempt};
+pub(crate) use stable_link::StableLink;
+pub(crate) use tcp::{SegmentId, Settled, TcpConnections};
 
 /// The configuration of the network, shared by all runs.
 #[derive(Debug)]
-pub struct Network<'a> {
+pub(crate) struct Network<'a> {
     /// All links without an override.
     pub default_link: LinkModel<'a>,
     /// Links with their own model, at most [`Network::MAX_OVERRIDES`]. If several match a link, the last one
@@ -37,7 +37,7 @@ pub struct Network<'a> {
 
 /// How a link treats messages.
 #[derive(Clone, Copy, Debug)]
-pub struct LinkModel<'a> {
+pub(crate) struct LinkModel<'a> {
     /// How long messages travel.
     pub latency: &'a dyn Latency,
     /// The probability that a message is lost, independently of all others.
@@ -68,7 +68,7 @@ pub trait Sampler {
 
 /// A model for certain links.
 #[derive(Clone, Debug)]
-pub struct LinkOverride<'a> {
+pub(crate) struct LinkOverride<'a> {
     /// The senders.
     pub from: Vec<Range<u32>>,
     /// The receivers.
@@ -105,7 +105,7 @@ impl BurstLoss {
 
 /// What happens to a lost message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Transport {
+pub(crate) enum Transport {
     /// It is not sent again.
     Udp,
     /// It is sent again after `rto`, then after twice that time, and so on. Messages on a link arrive in
@@ -118,12 +118,13 @@ pub enum Transport {
 
 impl<'a> Network<'a> {
     /// The maximum number of overrides, so that a bit set of them fits into one word.
-    pub const MAX_OVERRIDES: usize = 64;
+    pub(crate) const MAX_OVERRIDES: usize = 64;
     /// The maximum number of channels.
-    pub const MAX_CHANNELS: usize = 8;
+    pub(crate) const MAX_CHANNELS: usize = 8;
 
     /// A network in which all links have the same model.
-    pub fn uniform(link_model: LinkModel<'a>) -> Network<'a> {
+    #[cfg(test)]
+    pub(crate) fn uniform(link_model: LinkModel<'a>) -> Network<'a> {
         Network {
             default_link: link_model,
             overrides: Vec::new(),
@@ -134,19 +135,20 @@ impl<'a> Network<'a> {
     }
 
     /// Whether links without an override are [`StableLink`]s.
-    pub fn is_stable(&self) -> bool {
+    pub(crate) fn is_stable(&self) -> bool {
         self.channels.is_empty() && self.default_link.is_stable()
     }
 
     /// How many channels each message is sent over.
-    pub fn channel_count(&self) -> u8 {
+    pub(crate) fn channel_count(&self) -> u8 {
         self.channels.len().max(1) as u8
     }
 }
 
 impl<'a> LinkModel<'a> {
     /// A link without packet loss.
-    pub fn lossless(latency: &'a dyn Latency) -> LinkModel<'a> {
+    #[cfg(test)]
+    pub(crate) fn lossless(latency: &'a dyn Latency) -> LinkModel<'a> {
         LinkModel { latency, loss: 0.0, duplicate: 0.0, bursts: None, transport: Transport::Udp }
     }
 
@@ -163,7 +165,7 @@ impl<'a> LinkModel<'a> {
 
 /// What happens to a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Delivery {
+pub(crate) enum Delivery {
     /// It arrives after this time.
     Arrives(Span),
     /// It arrives twice, after these times.
@@ -174,7 +176,7 @@ pub enum Delivery {
 
 /// A link between two nodes, given by the ids of their random streams.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Link {
+pub(crate) struct Link {
     /// The sender.
     pub from: u64,
     /// The receiver.
@@ -191,7 +193,7 @@ impl Link {
 
 /// Distinguishes a message from all others on its link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct MessageKey {
+pub(crate) struct MessageKey {
     /// When it is sent.
     pub time: Time,
     /// The index of its message kind.

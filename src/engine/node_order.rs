@@ -11,12 +11,12 @@ use super::cluster::{Cluster, NodeId};
 
 /// The position of a node in the engine's arrays.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct NodeIndex(pub u32);
+pub(crate) struct NodeIndex(pub u32);
 
 impl NodeIndex {
     /// The position as an index.
     #[inline]
-    pub const fn as_usize(self) -> usize {
+    pub(crate) const fn as_usize(self) -> usize {
         self.0 as usize
     }
 }
@@ -24,7 +24,7 @@ impl NodeIndex {
 /// Translates between [`NodeId`] and [`NodeIndex`]. Members are stored before all other nodes, as in the
 /// numbering.
 #[derive(Debug)]
-pub struct NodeOrder {
+pub(crate) struct NodeOrder {
     cluster: Cluster,
     indices: Vec<NodeIndex>,
     nodes: Vec<NodeId>,
@@ -34,7 +34,7 @@ pub struct NodeOrder {
 
 impl NodeOrder {
     /// Sorts members by `rank`, then by number. All other nodes follow in the order of their numbers.
-    pub fn new(cluster: Cluster, rank: impl Fn(NodeId) -> u64) -> NodeOrder {
+    pub(crate) fn new(cluster: Cluster, rank: impl Fn(NodeId) -> u64) -> NodeOrder {
         let mut ranked: Vec<(u64, NodeId)> = cluster.all_members().map(|node| (rank(node), node)).collect();
         ranked.sort_unstable();
         let mut nodes: Vec<NodeId> = ranked.into_iter().map(|(_, node)| node).collect();
@@ -48,26 +48,21 @@ impl NodeOrder {
         NodeOrder { cluster, indices, nodes, non_member_stream_ids }
     }
 
-    /// The cluster that is stored.
-    pub fn cluster(&self) -> Cluster {
-        self.cluster
-    }
-
     /// The position of `node`.
     #[inline]
-    pub fn index_of(&self, node: NodeId) -> NodeIndex {
+    pub(crate) fn index_of(&self, node: NodeId) -> NodeIndex {
         self.indices[node.index()]
     }
 
     /// The node at this position.
     #[inline]
-    pub fn node_at(&self, node_index: NodeIndex) -> NodeId {
+    pub(crate) fn node_at(&self, node_index: NodeIndex) -> NodeId {
         self.nodes[node_index.as_usize()]
     }
 
     /// The number that selects the random streams of the node; see [`Cluster::random_stream_id`].
     #[inline]
-    pub fn random_stream_id(&self, node_index: NodeIndex) -> u64 {
+    pub(crate) fn random_stream_id(&self, node_index: NodeIndex) -> u64 {
         match node_index.0.checked_sub(self.cluster.members) {
             Some(position) => self.non_member_stream_ids[position as usize],
             None => u64::from(self.node_at(node_index).0),
@@ -76,12 +71,12 @@ impl NodeOrder {
 
     /// Whether the node at this position is a member.
     #[inline]
-    pub fn is_member(&self, node_index: NodeIndex) -> bool {
+    pub(crate) fn is_member(&self, node_index: NodeIndex) -> bool {
         node_index.0 < self.cluster.members
     }
 
     /// Memory needed per node.
-    pub const BYTES_PER_NODE: usize = size_of::<NodeIndex>() + size_of::<NodeId>();
+    pub(crate) const BYTES_PER_NODE: usize = size_of::<NodeIndex>() + size_of::<NodeId>();
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 /// The true state of one node.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct NodeState {
+pub(crate) struct NodeState {
     /// Messages sent and received since the warm-up.
     pub message_count: u64,
     /// The generation in the upper half, the flags in the lower half. The usual case "same generation and no
@@ -15,7 +15,7 @@ pub struct NodeState {
 /// A reason why a node does not act as usual.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u32)]
-pub enum NodeFlag {
+pub(crate) enum NodeFlag {
     /// The process is not running.
     Down = 1,
     /// The process is not running, and its host answers "connection refused".
@@ -33,42 +33,42 @@ pub enum NodeFlag {
 impl NodeState {
     /// How often the node has crashed. Timers of an earlier generation are void.
     #[inline]
-    pub fn generation(&self) -> u32 {
+    pub(crate) fn generation(&self) -> u32 {
         (self.generation_and_flags >> 32) as u32
     }
 
     /// Whether the node is still in this generation and no flag is set.
     #[inline]
-    pub fn is_unimpaired_in(&self, generation: u32) -> bool {
+    pub(crate) fn is_unimpaired_in(&self, generation: u32) -> bool {
         self.generation_and_flags == u64::from(generation) << 32
     }
 
     /// Whether no flag is set.
     #[inline]
-    pub fn is_unimpaired(&self) -> bool {
+    pub(crate) fn is_unimpaired(&self) -> bool {
         self.generation_and_flags as u32 == 0
     }
 
     /// Whether `flag` is set.
     #[inline]
-    pub fn has(&self, flag: NodeFlag) -> bool {
+    pub(crate) fn has(&self, flag: NodeFlag) -> bool {
         self.generation_and_flags & flag as u64 != 0
     }
 
     /// Sets or clears `flag`.
-    pub fn set(&mut self, flag: NodeFlag, value: bool) {
+    pub(crate) fn set(&mut self, flag: NodeFlag, value: bool) {
         self.generation_and_flags &= !(flag as u64);
         self.generation_and_flags |= u64::from(value) * flag as u64;
     }
 
     /// Whether the process is running.
     #[inline]
-    pub fn is_up(&self) -> bool {
+    pub(crate) fn is_up(&self) -> bool {
         !self.has(NodeFlag::Down)
     }
 
     /// A crash fault starts. Returns true if the node was up.
-    pub fn crash(&mut self, refuses_connections: bool) -> bool {
+    pub(crate) fn crash(&mut self, refuses_connections: bool) -> bool {
         self.active_crashes += 1;
         self.set(NodeFlag::RefusesConnections, refuses_connections);
         self.set(NodeFlag::Down, true);
@@ -78,7 +78,7 @@ impl NodeState {
     }
 
     /// A crash fault ends. Returns true if the node restarts, because no other crash fault is active.
-    pub fn restart(&mut self) -> bool {
+    pub(crate) fn restart(&mut self) -> bool {
         self.active_crashes -= 1;
         let is_up = self.active_crashes == 0;
         self.set(NodeFlag::Down, !is_up);

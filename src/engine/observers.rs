@@ -40,12 +40,12 @@ pub enum Authority {
 
 impl Watches {
     /// One group of observers.
-    pub fn group(observers: Range<u32>, subjects: Range<u32>) -> Watches {
+    pub(crate) fn group(observers: Range<u32>, subjects: Range<u32>) -> Watches {
         Watches::Groups(vec![ObserverGroup { observers, subjects }])
     }
 
     /// The nodes that `observer` can watch, if it belongs to a group.
-    pub fn subjects_in_group(&self, observer: NodeId) -> Range<u32> {
+    pub(crate) fn subjects_in_group(&self, observer: NodeId) -> Range<u32> {
         self.find_group(|group| group.observers.contains(&observer.0))
             .map_or(0..0, |group| group.subjects.clone())
     }
@@ -60,12 +60,12 @@ impl Watches {
 
 impl Properties {
     /// Whether the protocol detects failures itself, without a detector.
-    pub fn detects_failures_itself(&self) -> bool {
+    pub(crate) fn detects_failures_itself(&self) -> bool {
         self.watches == Watches::Nobody
     }
 
     /// How many nodes can be watched, counted from node 0. Results count only the crashes of these nodes.
-    pub fn subjects(&self, cluster: Cluster) -> u32 {
+    pub(crate) fn subjects(&self, cluster: Cluster) -> u32 {
         match &self.watches {
             Watches::Groups(groups) => {
                 groups.iter().map(|group| group.subjects.end).fold(cluster.members, u32::max)
@@ -81,7 +81,7 @@ impl Properties {
 
     /// The nodes whose opinions of `subject` count in the results, including `subject` itself. `None` if these are the
     /// nodes that watch it at the time.
-    pub fn counted_observers(&self, cluster: Cluster, subject: NodeId) -> Option<[Range<u32>; 2]> {
+    pub(crate) fn counted_observers(&self, cluster: Cluster, subject: NodeId) -> Option<[Range<u32>; 2]> {
         let observers = match &self.watches {
             _ if !self.counts_all_opinions() => return None,
             Watches::Groups(_) => self
@@ -95,7 +95,7 @@ impl Properties {
 
     /// The members of which the opinions of `observer` count, including `observer` itself. Empty if only those of the
     /// present observers count.
-    pub fn counted_subjects(&self, cluster: Cluster, observer: NodeId) -> Range<u32> {
+    pub(crate) fn counted_subjects(&self, cluster: Cluster, observer: NodeId) -> Range<u32> {
         match (&self.watches, cluster.role(observer)) {
             _ if !self.counts_all_opinions() => 0..0,
             (_, NodeRole::Global) => cluster.range(NodeRole::Member),
@@ -106,7 +106,7 @@ impl Properties {
     }
 
     /// The number of pairs whose opinions count; `None` if these are the pairs in which one watches the other.
-    pub fn counted_pairs(&self, cluster: Cluster) -> Option<u64> {
+    pub(crate) fn counted_pairs(&self, cluster: Cluster) -> Option<u64> {
         let observers = |subject: NodeId| {
             let ranges = self.counted_observers(cluster, subject)?;
             let others = ranges.iter().map(|range| range.len() - usize::from(range.contains(&subject.0)));

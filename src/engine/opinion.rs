@@ -16,7 +16,7 @@ pub enum Opinion {
 
 /// Why a protocol suspects a node or considers it dead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum SuspicionReason {
+pub(crate) enum SuspicionReason {
     /// It has been silent since this time.
     Silence(Time),
     /// Another node reported it.

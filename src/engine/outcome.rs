@@ -7,8 +7,8 @@ mod availability;
 mod crashes;
 mod dissemination;
 mod leadership;
-pub mod message_counts;
-pub mod run_outcome;
+pub(crate) mod message_counts;
+pub(crate) mod run_outcome;
 mod wrong_opinions;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,15 +19,15 @@ use super::traits::{Authority, Properties, Watches};
 use crate::units::time::{Span, Time};
 use availability::SplitBrain;
 use crashes::OpenCrash;
-pub use leadership::ElectionRole;
+pub(crate) use leadership::ElectionRole;
 use leadership::Leaders;
 
 /// A node that is declared dead again within this time counts as flapping.
-pub const FLAP_WITHIN: Span = Span::from_secs(60);
+pub(crate) const FLAP_WITHIN: Span = Span::from_secs(60);
 
 /// What an observer knew when it suspected a node or declared it dead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct SilenceEvidence {
+pub(crate) struct SilenceEvidence {
     /// When the last heartbeat that it received had been sent.
     pub last_heartbeat: Option<Time>,
     /// What prevented further heartbeats.
@@ -38,7 +38,7 @@ pub struct SilenceEvidence {
 
 impl SilenceEvidence {
     /// The evidence of an observer that took over the opinion of another node.
-    pub fn reported_by_other() -> SilenceEvidence {
+    pub(crate) fn reported_by_other() -> SilenceEvidence {
         SilenceEvidence { last_heartbeat: None, missing: MissingCounts::default(), reported_by_other: true }
     }
 }
@@ -71,7 +71,7 @@ struct SubjectOpinions {
 }
 
 /// Compares the opinions of the observers in one run with the truth.
-pub struct Scorer {
+pub(crate) struct Scorer {
     /// Only the crashes of nodes below this number count.
     counted_nodes: u32,
     authority: Authority,
@@ -109,13 +109,13 @@ pub struct Scorer {
 
 impl Scorer {
     /// Memory in bytes per node.
-    pub const BYTES_PER_NODE: usize = 1 + size_of::<u32>();
+    pub(crate) const BYTES_PER_NODE: usize = 1 + size_of::<u32>();
     /// Memory in bytes per opinion that a node is dead, in trees that are two thirds full.
-    pub const BYTES_PER_OPINION: usize =
+    pub(crate) const BYTES_PER_OPINION: usize =
         (2 * size_of::<NodeId>() + size_of::<OpinionTimes>() + size_of::<Time>()) * 3 / 2;
 
     /// Creates a scorer. Results count from `count_from` on.
-    pub fn new(cluster: Cluster, properties: &Properties, count_from: Time) -> Scorer {
+    pub(crate) fn new(cluster: Cluster, properties: &Properties, count_from: Time) -> Scorer {
         let (counted_nodes, pairs) = (properties.subjects(cluster), properties.counted_pairs(cluster));
         // Whether observers watch individual nodes with a detector.
         let watched = matches!(properties.watches, Watches::Groups(_) | Watches::Some(_));
@@ -153,27 +153,27 @@ impl Scorer {
     }
 
     /// Whether a node is down.
-    pub fn is_down(&self, node: NodeId) -> bool {
+    pub(crate) fn is_down(&self, node: NodeId) -> bool {
         self.down[node.index()]
     }
 
     /// The present leader. If there are several, the one that became leader last.
-    pub fn leader(&self) -> Option<NodeId> {
+    pub(crate) fn leader(&self) -> Option<NodeId> {
         self.leaders.as_ref().and_then(Leaders::leader)
     }
 
     /// When a node last started.
-    pub fn last_started(&self, node: NodeId) -> Time {
+    pub(crate) fn last_started(&self, node: NodeId) -> Time {
         self.restarted.get(&node).copied().unwrap_or(Time::ZERO)
     }
 
     /// All nodes that have restarted, and when they last did.
-    pub fn restarted_nodes(&self) -> impl Iterator<Item = (NodeId, Time)> + '_ {
+    pub(crate) fn restarted_nodes(&self) -> impl Iterator<Item = (NodeId, Time)> + '_ {
         self.restarted.iter().map(|(node, last_started)| (*node, *last_started))
     }
 
     /// An observer starts to watch a subject anew and knows nothing about it.
-    pub fn reset_opinion(&mut self, pair: Pair, now: Time) {
+    pub(crate) fn reset_opinion(&mut self, pair: Pair, now: Time) {
         self.keep_detection_by(pair, now);
         self.trust(pair, now);
         self.end_verdict(pair, now);
@@ -212,7 +212,7 @@ impl Scorer {
     }
 
     /// An observer starts to watch a subject.
-    pub fn watched(&mut self, subject: NodeId, now: Time) {
+    pub(crate) fn watched(&mut self, subject: NodeId, now: Time) {
         let Some(observers) = self.observer_counts.get(subject.index()).copied() else { return };
         self.add_time_until(now);
         self.observer_counts[subject.index()] = observers + 1;
@@ -222,7 +222,7 @@ impl Scorer {
     }
 
     /// An observer stops watching a subject.
-    pub fn unwatched(&mut self, subject: NodeId, now: Time) {
+    pub(crate) fn unwatched(&mut self, subject: NodeId, now: Time) {
         let Some(observers) = self.observer_counts.get(subject.index()).copied() else { return };
         self.add_time_until(now);
         self.observer_counts[subject.index()] = observers - 1;
@@ -243,7 +243,7 @@ impl Scorer {
     }
 
     /// A node changes its role. When a node becomes the leader, verdicts by crashed nodes end.
-    pub fn set_election_role(&mut self, node: NodeId, role: ElectionRole, now: Time) {
+    pub(crate) fn set_election_role(&mut self, node: NodeId, role: ElectionRole, now: Time) {
         if role == ElectionRole::Leader {
             self.open_crashes().into_iter().for_each(|crashed| self.keep_detection(crashed, now));
             self.drop_verdicts_of_crashed(now);
@@ -254,7 +254,7 @@ impl Scorer {
     }
 
     /// The run ends. `observers_by_node` lists, for each node that is down, the observers that count.
-    pub fn finish(mut self, end: Time, observers_by_node: &[Vec<NodeId>]) -> Outcome {
+    pub(crate) fn finish(mut self, end: Time, observers_by_node: &[Vec<NodeId>]) -> Outcome {
         self.add_time_until(end);
         for ((_, crash), observers) in
             std::mem::take(&mut self.open_crashes).into_iter().zip(observers_by_node)

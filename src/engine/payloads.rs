@@ -5,7 +5,7 @@
 
 /// A message content of variable length, which is stored beside the message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct PayloadId(pub u32);
+pub(crate) struct PayloadId(pub u32);
 
 /// All payloads of a run.
 pub(super) struct Payloads<I> {

@@ -11,7 +11,7 @@ use crate::units::time::{Span, Time};
 /// What happens when a periodic timer expires while the process is paused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum MissedTimers {
+pub(crate) enum MissedTimers {
     /// It expires once when the process resumes, like a ticker that remembers one tick.
     One,
     /// It is skipped, like in a loop that computes the next time itself.

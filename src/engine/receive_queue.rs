@@ -118,7 +118,7 @@ impl WaitTimes {
     }
 
     /// Adds the waiting times of another queue.
-    pub fn add(&mut self, other: WaitTimes) {
+    pub(crate) fn add(&mut self, other: WaitTimes) {
         self.handled += other.handled;
         self.waited += other.waited;
         self.total_nanos += other.total_nanos;

@@ -95,7 +95,7 @@ impl RandomSource {
 
     /// The streams of an entity. Their index is a time, combined with `index_bits` by exclusive or.
     #[inline]
-    pub fn by_time(self, entity: u64, index_bits: u64) -> RandomByTime {
+    pub(crate) fn by_time(self, entity: u64, index_bits: u64) -> RandomByTime {
         RandomByTime { entity_key: mix(self.key ^ entity.wrapping_mul(STEP)), index_bits }
     }
 }
@@ -103,13 +103,13 @@ impl RandomSource {
 impl RandomByTime {
     /// The streams of `self` and `other` for this time. Both must have the same index bits, which saves work.
     #[inline]
-    pub fn both_at(self, other: RandomByTime, time: Time) -> [Random; 2] {
+    pub(crate) fn both_at(self, other: RandomByTime, time: Time) -> [Random; 2] {
         [self.at(time), RandomByTime { entity_key: other.entity_key, ..self }.at(time)]
     }
 
     /// The stream for this time.
     #[inline]
-    pub fn at(self, time: Time) -> Random {
+    pub(crate) fn at(self, time: Time) -> Random {
         Random { state: mix(self.entity_key ^ (time.nanos() ^ self.index_bits).wrapping_mul(STEP)) }
     }
 }
@@ -117,7 +117,7 @@ impl RandomByTime {
 impl Random {
     /// 64 random bits.
     #[inline]
-    pub fn bits(&mut self) -> u64 {
+    pub(crate) fn bits(&mut self) -> u64 {
         self.state = self.state.wrapping_add(STEP);
         mix(self.state)
     }
@@ -136,33 +136,33 @@ impl Random {
 
     /// Returns true with this probability.
     #[inline]
-    pub fn chance(&mut self, probability: f64) -> bool {
+    pub(crate) fn chance(&mut self, probability: f64) -> bool {
         self.fraction() < probability
     }
 }
 
 /// A probability that is tested many times. It gives the same results as [`Random::chance`], but faster.
 #[derive(Clone, Copy, Debug)]
-pub struct Bernoulli {
+pub(crate) struct Bernoulli {
     /// The probability in units of 2⁻⁵³.
     threshold: u64,
 }
 
 impl Bernoulli {
     /// Converts a probability.
-    pub fn new(probability: f64) -> Bernoulli {
+    pub(crate) fn new(probability: f64) -> Bernoulli {
         Bernoulli { threshold: (probability * (1u64 << 53) as f64).ceil() as u64 }
     }
 
     /// Whether it is above zero.
     #[inline]
-    pub fn is_possible(self) -> bool {
+    pub(crate) fn is_possible(self) -> bool {
         self.threshold > 0
     }
 
     /// Returns true with this probability.
     #[inline]
-    pub fn occurs(self, mut random: Random) -> bool {
+    pub(crate) fn occurs(self, mut random: Random) -> bool {
         random.bits() >> 11 < self.threshold
     }
 }

@@ -18,10 +18,8 @@ mod simultaneous;
 mod state;
 mod tcp_messages;
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-
 use super::cluster::{Cluster, NodeId, Pair};
+use super::control::RunControl;
 use super::digest::Digest;
 use super::event_log::{EventFilter, EventLog, MessageStep, RecordedEvents};
 use super::event_queue::Queue;
@@ -44,7 +42,7 @@ use state::SimulationState;
 
 /// Everything that determines a run, except the topology and the detectors. Equal runs have equal results on every
 /// machine.
-pub struct Run<'a> {
+pub(crate) struct Run<'a> {
     /// The nodes.
     pub cluster: Cluster,
     /// How messages travel.
@@ -75,26 +73,9 @@ pub struct EngineOutput {
     /// How many messages the fast path has counted.
     pub counted_messages: u64,
     /// The recorded events.
-    pub event_log: RecordedEvents,
+    pub(crate) event_log: RecordedEvents,
     /// A hash of all results except the recorded events.
     pub digest: Digest,
-}
-
-/// Shows the progress of runs, and can stop them. Clones share the counters and `stop`.
-#[derive(Clone, Debug, Default)]
-pub struct RunControl {
-    /// How many events all runs have handled so far.
-    pub events: Arc<AtomicU64>,
-    /// The work of all runs, in any unit.
-    pub planned_work: Arc<AtomicU64>,
-    /// How much of it is done. A run counts in proportion to its simulated time.
-    pub done_work: Arc<AtomicU64>,
-    /// The work of one run.
-    pub work: u64,
-    /// Set this to stop all runs.
-    pub stop: Arc<AtomicBool>,
-    /// Sends every message through the event queue. This is slower, and gives the same results.
-    pub no_fast_path: bool,
 }
 
 /// After this many events, a run reports its progress and checks whether it must stop.
@@ -111,8 +92,7 @@ impl Reported {
     /// Adds what is new. `share` is the share of the simulated time that has passed.
     fn update(&mut self, events: u64, share: f64, control: &RunControl) {
         let work = (share * control.work as f64) as u64;
-        control.events.fetch_add(events - self.events, Ordering::Relaxed);
-        control.done_work.fetch_add(work - self.work, Ordering::Relaxed);
+        control.add(events - self.events, work - self.work);
         *self = Reported { events, work };
     }
 }
@@ -121,7 +101,7 @@ impl Reported {
 ///
 /// Several detectors see the same messages, and each comes to the same result as alone. That requires a topology that
 /// does not react to their opinions. Events are recorded for the first one.
-pub fn simulate<T: Topology, D: Detector>(
+pub(crate) fn simulate<T: Topology, D: Detector>(
     topology: &T,
     run: &Run<'_>,
     settings: &[MonitoringPolicy<D>],
@@ -151,7 +131,7 @@ fn failure_detector<D: Detector>(
 }
 
 /// The memory that a run needs for each node, pair and so on.
-pub fn footprint<T: Topology, D: Detector>(detector: &D) -> Footprint {
+pub(crate) fn footprint<T: Topology, D: Detector>(detector: &D) -> Footprint {
     Footprint {
         node: size_of::<NodeState>()
             + size_of::<T::Node>()
@@ -169,7 +149,7 @@ pub fn footprint<T: Topology, D: Detector>(detector: &D) -> Footprint {
 
 /// Memory in bytes, per item.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Footprint {
+pub(crate) struct Footprint {
     /// Per node.
     pub node: usize,
     /// Per pair of observer and subject that is watched individually.
@@ -317,7 +297,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             return Some(());
         }
         reported.update(self.state.events, self.state.share_done(), control);
-        (!control.stop.load(Ordering::Relaxed)).then_some(())
+        (!control.must_stop()).then_some(())
     }
 
     /// Handles an event outside the main loop. All callers share one copy of the code.

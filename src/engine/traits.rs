@@ -9,17 +9,17 @@ use std::fmt::Debug;
 
 use super::cluster::{Cluster, NodeId};
 use super::exchange::{ClusterView, Exchange, RoundTimes};
-pub use super::fault_effect::{
+pub(crate) use super::fault_effect::{
     BlockedDirection, Degradation, DegradedLinks, FaultEffect, FaultEvent, FaultTarget, NetworkPartition,
     PauseEffect, PauseScope, ResumeOrder,
 };
 use super::network::Sampler;
-pub use super::observers::{Authority, ObserverGroup, Watches};
-pub use super::opinion::{Opinion, SuspicionReason};
-pub use super::outcome::ElectionRole;
-pub use super::payloads::PayloadId;
-pub use super::periodic_timers::MissedTimers;
-pub use super::receive_queue::Capacity;
+pub(crate) use super::observers::{Authority, ObserverGroup, Watches};
+pub(crate) use super::opinion::{Opinion, SuspicionReason};
+pub(crate) use super::outcome::ElectionRole;
+pub(crate) use super::payloads::PayloadId;
+pub(crate) use super::periodic_timers::MissedTimers;
+pub(crate) use super::receive_queue::Capacity;
 use super::rng::{Random, RandomPurpose, RandomStreams};
 use crate::units::time::{Span, Time};
 
@@ -28,13 +28,13 @@ use crate::units::time::{Span, Time};
 // ---------------------------------------------------------------------------------------------------------
 
 /// The size of a message without tables and updates.
-pub const MESSAGE_BYTES: u64 = 64;
+pub(crate) const MESSAGE_BYTES: u64 = 64;
 
 /// A protocol: which node sends what to which other node, and which nodes watch each other.
 ///
 /// `&self` holds the settings from the `[topology]` table. `Node` is the memory of one node; a restart creates it
 /// anew. Everything else (time, random numbers, messages, failure detection) comes in through the [`Context`].
-pub trait Topology: Sync {
+pub(crate) trait Topology: Sync {
     /// What one node remembers.
     type Node;
     /// What nodes send to each other.
@@ -185,7 +185,7 @@ pub struct Properties {
 }
 
 /// Everything that a node can learn and do.
-pub trait Context<T: Topology + ?Sized> {
+pub(crate) trait Context<T: Topology + ?Sized> {
     /// This node.
     fn me(&self) -> NodeId;
     /// All nodes.
@@ -320,7 +320,7 @@ pub struct HeartbeatArrival {
 // ---------------------------------------------------------------------------------------------------------
 
 /// Something that goes wrong. All faults are planned before the run.
-pub trait Fault {
+pub(crate) trait Fault {
     /// Everything that starts or ends during the run.
     fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)>;
 
@@ -333,7 +333,7 @@ pub trait Fault {
 
 /// The run for which a fault is planned.
 #[derive(Clone, Copy, Debug)]
-pub struct FaultContext {
+pub(crate) struct FaultContext {
     /// The position of the fault in the scenario. It selects the random numbers, so that the plan does not depend on
     /// the rest of the scenario.
     pub fault_index: u64,

@@ -35,7 +35,7 @@ impl Keyword for AfterCrash {}
 
 impl Crash {
     /// What predictions need to know.
-    pub fn profile(&self) -> CrashProfile {
+    pub(crate) fn profile(&self) -> CrashProfile {
         let timing = self.schedule.timing();
         let start_window = match timing.start_times() {
             StartTimes::Random(_) => Span::LONGEST,
@@ -53,7 +53,7 @@ impl Crash {
 
 /// When and where processes crash, for the formulas that predict results. The default stands for no crash.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct CrashProfile {
+pub(crate) struct CrashProfile {
     /// The minimum time until the restart; `None` if the process stays down.
     pub min_duration: Option<Span>,
     /// Whether it can affect a node again that has only just recovered.

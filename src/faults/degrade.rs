@@ -30,7 +30,7 @@ crate::table! {
 
 crate::table! {
     /// The links from some nodes to others, in one direction.
-    pub struct Links(context: FaultReadContext<'_>) {
+    pub(crate) struct Links(context: FaultReadContext<'_>) {
         /// The senders.
         pub from: NodeSet = required("n0"),
         /// The receivers.

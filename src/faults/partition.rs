@@ -66,13 +66,13 @@ impl Partition {
     }
 
     /// How many members it can cut off from an observer.
-    pub fn affected_members(&self, cluster: &Cluster) -> u32 {
+    pub(crate) fn affected_members(&self, cluster: &Cluster) -> u32 {
         let isolated = self.isolate.as_ref().filter(|isolated| !isolated.includes_observer(cluster));
         isolated.map_or(cluster.members, |isolated| isolated.size(cluster))
     }
 
     /// The monitors and other non-members that are in no group, and therefore reach all groups.
-    pub fn observers_in_no_group(&self, cluster: &Cluster) -> impl Iterator<Item = NodeId> {
+    pub(crate) fn observers_in_no_group(&self, cluster: &Cluster) -> impl Iterator<Item = NodeId> {
         let groups = self.groups();
         let first = if groups.is_empty() { cluster.nodes() } else { cluster.members };
         let named = |node: u32| groups.iter().flat_map(NodeSet::ranges).any(|range| range.contains(&node));
@@ -80,7 +80,7 @@ impl Partition {
     }
 
     /// The value for `groups` with `others` added to the first group.
-    pub fn groups_with(&self, others: &[String]) -> String {
+    pub(crate) fn groups_with(&self, others: &[String]) -> String {
         let quoted = |names: &[String]| {
             let names: Vec<String> = names.iter().map(|name| format!("\"{name}\"")).collect();
             if names.len() == 1 { names.concat() } else { format!("[{}]", names.join(", ")) }

@@ -61,12 +61,12 @@ impl Pause {
     }
 
     /// Which nodes are paused, when and for how long.
-    pub fn schedule(&self) -> &FaultSchedule {
+    pub(crate) fn schedule(&self) -> &FaultSchedule {
         &self.schedule
     }
 
     /// Whether the thread that sends and receives heartbeats keeps running.
-    pub fn keeps_heartbeats(&self) -> bool {
+    pub(crate) fn keeps_heartbeats(&self) -> bool {
         self.scope == PausedPart::Application
     }
 }

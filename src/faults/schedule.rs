@@ -9,7 +9,7 @@ use crate::units::time::{Span, Time};
 
 crate::table! {
     /// Which nodes a fault affects, when and for how long.
-    pub struct FaultSchedule(context: FaultReadContext<'_>) {
+    pub(crate) struct FaultSchedule(context: FaultReadContext<'_>) {
         /// The affected nodes.
         nodes: Target = required("n3"),
         #[serde(flatten)]
@@ -24,32 +24,32 @@ impl FaultSchedule {
     }
 
     /// All events of a fault that has this effect on each affected node.
-    pub fn plan(&self, effect: &FaultEffect, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
+    pub(crate) fn plan(&self, effect: &FaultEffect, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
         fault_events(self.timing.occurrences(&self.nodes, context), effect)
     }
 
     /// About how many events there are.
-    pub fn expected_events(&self, cluster: &Cluster, duration: Span) -> f64 {
+    pub(crate) fn expected_events(&self, cluster: &Cluster, duration: Span) -> f64 {
         2.0 * f64::from(self.nodes.size(cluster)) * self.timing.expected_occurrences(duration)
     }
 
     /// When, and for how long.
-    pub fn timing(&self) -> &FaultTiming {
+    pub(crate) fn timing(&self) -> &FaultTiming {
         &self.timing
     }
 
     /// How many nodes are affected each time.
-    pub fn size(&self, cluster: &Cluster) -> u32 {
+    pub(crate) fn size(&self, cluster: &Cluster) -> u32 {
         self.nodes.size(cluster)
     }
 
     /// Whether it affects the leader, whichever node that is.
-    pub fn affects_leader(&self) -> bool {
+    pub(crate) fn affects_leader(&self) -> bool {
         self.nodes.is_leader()
     }
 
     /// Whether it affects a monitor or another non-member.
-    pub fn affects_observers(&self, cluster: &Cluster) -> bool {
+    pub(crate) fn affects_observers(&self, cluster: &Cluster) -> bool {
         self.nodes.includes_observer(cluster)
     }
 }

@@ -7,16 +7,17 @@ use std::ops::Range;
 use serde::{Serialize, Serializer};
 
 use super::FaultReadContext;
-use crate::config::{FromValue, Value, ValueKind, ValuePosition, ValueType, closest_match, printable};
+use crate::config::{FromValue, Value, ValueKind, ValuePosition, ValueType, closest_match};
 use crate::engine::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::rng::RandomPurpose;
 use crate::engine::traits::{FaultContext, FaultTarget};
+use crate::error::printable;
 use advice::SelectorAdvice;
 pub(super) use advice::example_of_groups;
 
 /// The nodes that a fault affects.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Target {
+pub(crate) struct Target {
     /// The selectors in the scenario.
     names: Vec<String>,
     selection: Selection,
@@ -48,7 +49,7 @@ const SET_PATTERN: &str = "^\\s*(all|monitors|coordinators|globals|\
 /// A fixed set of nodes, which are affected at the same time.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(transparent)]
-pub struct NodeSet(Target);
+pub(crate) struct NodeSet(Target);
 
 impl FromValue<FaultReadContext<'_>> for Target {
     fn value_type() -> ValueType {
@@ -95,7 +96,7 @@ impl FromValue<FaultReadContext<'_>> for NodeSet {
 
 impl NodeSet {
     /// The nodes.
-    pub fn ranges(&self) -> Vec<Range<u32>> {
+    pub(crate) fn ranges(&self) -> Vec<Range<u32>> {
         self.0.set().unwrap_or_default().to_vec()
     }
 
@@ -138,7 +139,7 @@ impl Target {
     }
 
     /// The nodes, if they are a fixed set that is affected at the same time.
-    pub fn set(&self) -> Option<&[Range<u32>]> {
+    pub(crate) fn set(&self) -> Option<&[Range<u32>]> {
         match &self.selection {
             Selection::Together(ranges) => Some(ranges),
             _ => None,

@@ -16,7 +16,7 @@ use crate::units::time::{Span, Time};
 
 crate::table! {
     /// When a fault starts, and how long it lasts.
-    pub struct FaultTiming(context: FaultReadContext<'_>) {
+    pub(crate) struct FaultTiming(context: FaultReadContext<'_>) {
         /// When the fault starts; or a random time between two.
         at: Option<StartTime> = optional().such_as("2m"),
         /// The fault starts again after this time.
@@ -43,7 +43,7 @@ enum StartTime {
 
 /// When a fault affects a node, for calculations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum StartTimes {
+pub(crate) enum StartTimes {
     /// After exponentially distributed times without the fault, with this mean.
     Random(Span),
     /// At a time in the range `first`, and again every `every`.
@@ -57,7 +57,7 @@ pub enum StartTimes {
 
 /// One occurrence of a fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct FaultOccurrence {
+pub(crate) struct FaultOccurrence {
     /// Unique in the scenario.
     pub fault_id: u64,
     /// What it affects.
@@ -102,14 +102,14 @@ impl FaultTiming {
     }
 
     /// All occurrences, for each affected node.
-    pub fn occurrences(&self, target: &Target, context: &FaultContext) -> Vec<FaultOccurrence> {
+    pub(crate) fn occurrences(&self, target: &Target, context: &FaultContext) -> Vec<FaultOccurrence> {
         let together = target.set().is_some();
         self.occurrences_at(together, |occurrence| target.affected_by(occurrence, context), context)
     }
 
     /// All occurrences of a network fault around these nodes. A fixed set has common occurrences, and is
     /// returned. Otherwise each occurrence names its node, and the returned set is empty.
-    pub fn occurrences_around(
+    pub(crate) fn occurrences_around(
         &self,
         target: &Target,
         context: &FaultContext,
@@ -121,7 +121,7 @@ impl FaultTiming {
     }
 
     /// All occurrences of a fault that affects no single node.
-    pub fn network_occurrences(&self, context: &FaultContext) -> Vec<FaultOccurrence> {
+    pub(crate) fn network_occurrences(&self, context: &FaultContext) -> Vec<FaultOccurrence> {
         self.occurrences_at(true, |_| vec![FaultTarget::Network], context)
     }
 
@@ -213,7 +213,7 @@ impl FaultTiming {
     }
 
     /// When it starts.
-    pub fn start_times(&self) -> StartTimes {
+    pub(crate) fn start_times(&self) -> StartTimes {
         if let Some(mtbf) = self.mtbf {
             return StartTimes::Random(mtbf);
         }
@@ -225,12 +225,12 @@ impl FaultTiming {
     }
 
     /// The distribution of the duration; `None` if it lasts until the end of the run.
-    pub fn duration(&self) -> Option<LatencyDistribution> {
+    pub(crate) fn duration(&self) -> Option<LatencyDistribution> {
         self.r#for.as_ref().map(FaultDuration::distribution)
     }
 
     /// Whether it occurs once, and does not last for the whole measured time.
-    pub fn is_one_off(&self, measured: Range<Span>) -> bool {
+    pub(crate) fn is_one_off(&self, measured: Range<Span>) -> bool {
         let StartTimes::Scheduled { first: MinMax { min: earliest, max: latest }, every: None } =
             self.start_times()
         else {
@@ -246,7 +246,7 @@ impl FaultTiming {
     }
 
     /// About how often each node is affected, for cost estimates.
-    pub fn expected_occurrences(&self, duration: Span) -> f64 {
+    pub(crate) fn expected_occurrences(&self, duration: Span) -> f64 {
         match (self.mtbf, self.every, &self.r#for) {
             (Some(_), _, None) => 1.0,
             (Some(mtbf), _, Some(_)) => duration.seconds() / mtbf.seconds() + 1.0,

@@ -20,7 +20,7 @@ crate::table! {
 
 impl Constant {
     /// Every message has the latency `value`.
-    pub const fn of(value: Span) -> Constant {
+    pub(crate) const fn of(value: Span) -> Constant {
         Constant { value }
     }
 }

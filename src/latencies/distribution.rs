@@ -32,7 +32,7 @@ fn is_zero(floor: &Span) -> bool {
 
 impl LatencyDistribution {
     /// Every message has the latency `value`.
-    pub const fn constant(value: Span) -> LatencyDistribution {
+    pub(crate) const fn constant(value: Span) -> LatencyDistribution {
         LatencyDistribution {
             distribution: DistributionKind::Constant(Constant::of(value)),
             floor: Span::ZERO,

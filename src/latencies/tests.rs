@@ -8,7 +8,8 @@ mod reading;
 use std::path::{Path, PathBuf};
 
 use super::LatencyDistribution;
-use crate::config::{Diagnostics, Document, Table, read_table};
+use crate::config::{Document, Table, read_table};
+use crate::error::Diagnostics;
 
 /// The folder with the files of durations.
 fn folder() -> PathBuf {
@@ -24,7 +25,7 @@ fn read_in(folder: &Path, keys: &str) -> Result<LatencyDistribution, String> {
     });
     match distribution {
         Some(distribution) if diagnostics.count() == 0 => Ok(distribution),
-        _ => Err(document.render(diagnostics)),
+        _ => Err(document.error(diagnostics).into()),
     }
 }
 

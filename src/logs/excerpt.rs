@@ -3,6 +3,7 @@
 use super::measurements::{duration, replay};
 use super::timestamp::DAY;
 use super::{Log, LogEvent, Measurements, Ping, Position, Timestamp};
+use crate::error::Error;
 use crate::units::numbers::sort_by_number;
 use crate::units::range::TimeRange;
 
@@ -11,7 +12,7 @@ const MAX_EVENTS: usize = 300;
 
 /// What happened to one node around an alarm.
 #[derive(Clone, Debug)]
-pub struct Excerpt {
+pub(crate) struct Excerpt {
     /// When the alarm was raised.
     pub alarm: Timestamp,
     /// When the excerpt starts, in the time zone of the alarm.
@@ -27,7 +28,7 @@ pub struct Excerpt {
 
 impl Measurements {
     /// Gives the logs a wall clock, if the time of their first line is known.
-    pub fn set_starts(&mut self, of_pings: Option<Timestamp>, of_pauses: Option<Timestamp>) {
+    pub(crate) fn set_starts(&mut self, of_pings: Option<Timestamp>, of_pauses: Option<Timestamp>) {
         fn set<T>(log: Option<&mut Log<T>>, start: Option<Timestamp>, position: fn(&mut T) -> &mut Position) {
             let Some((log, start)) = log.zip(start) else { return };
             log.entries
@@ -41,13 +42,13 @@ impl Measurements {
     }
 
     /// The offset of the time zone in which the logs are written. `ping -D` has none.
-    pub fn offset(&self) -> f64 {
+    pub(crate) fn offset(&self) -> f64 {
         let period = self.pauses.as_ref().and_then(|log| log.period).or_else(|| self.pings.as_ref()?.period);
         period.map_or(0.0, |TimeRange { from: start, .. }| start.offset)
     }
 
     /// The file and the period of each log.
-    fn periods(&self) -> Result<Vec<(&str, TimeRange<Timestamp>)>, String> {
+    fn periods(&self) -> Result<Vec<(&str, TimeRange<Timestamp>)>, Error> {
         let pings = self.pings.iter().map(|log| (log.file.as_str(), log.period, "--ping-start"));
         let pauses = self.pauses.iter().map(|log| (log.file.as_str(), log.period, "--gc-start"));
         let with_period = |(file, period, option): (_, Option<_>, _)| {
@@ -55,15 +56,16 @@ impl Measurements {
                 format!("use the log of one machine, and give the time of its first line with {option}");
             Ok((
                 file,
-                period
-                    .ok_or_else(|| format!("error: {file} has no dates, or several machines\n  = {help}"))?,
+                period.ok_or_else(|| {
+                    Error::invalid(format!("{file} has no dates, or several machines")).with_help(help)
+                })?,
             ))
         };
         pings.chain(pauses).map(with_period).collect()
     }
 
     /// Reads a date with a time, or a time of day that occurs once in the logs. It may be `margin` outside of them.
-    pub fn find_time(&self, text: &str, margin: f64) -> Result<Timestamp, String> {
+    pub(crate) fn find_time(&self, text: &str, margin: f64) -> Result<Timestamp, Error> {
         let periods = self.periods()?;
         let on_day_of =
             |time: Timestamp| Timestamp::parse(&format!("{} {text}", time.date()), self.offset()).ok();
@@ -86,15 +88,16 @@ impl Measurements {
             .collect();
         match times[..] {
             [time] => Ok(time),
-            [] => Err(format!("error: the logs do not contain {text}\n  = {}", covered.join("\n  = "))),
-            [first, ..] => {
-                Err(format!("error: the logs contain {text} on several days\n  = write a date: '{first}'"))
+            [] => {
+                Err(Error::invalid(format!("the logs do not contain {text}")).with_help(covered.join("\n")))
             }
+            [first, ..] => Err(Error::invalid(format!("the logs contain {text} on several days"))
+                .with_help(format!("write a date: '{first}'"))),
         }
     }
 
     /// The events at most `margin` before or after an alarm. The excerpt has `padding` before and after them.
-    pub fn around(&self, alarm: Timestamp, margin: f64, padding: f64) -> Excerpt {
+    pub(crate) fn around(&self, alarm: Timestamp, margin: f64, padding: f64) -> Excerpt {
         let (mut events, mut notes) = (Vec::new(), self.summaries());
         if let Some(log) = &self.pings {
             let interval = log.interval();
@@ -133,7 +136,7 @@ impl Measurements {
 
 impl Excerpt {
     /// Conditions in which only the node `n0` experiences the events, at their times.
-    pub fn to_conditions(&self) -> String {
+    pub(crate) fn to_conditions(&self) -> String {
         format!(
             "name = \"incident\"\nlatency = {{ kind = \"constant\", value = {} }}\n{}offset = \"0s\"\n",
             duration(self.latency),

@@ -4,7 +4,7 @@
 //! the collections of Java 8 have the time at which they started.
 
 use super::{LoggedPause, PauseLog, Position, Timestamp, after, leading_duration, leading_number, sorted};
-use crate::config::printable;
+use crate::error::printable;
 use crate::units::numbers::sort_by_number;
 use crate::units::range::TimeRange;
 

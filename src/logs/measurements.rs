@@ -16,7 +16,7 @@ const MIN_OVERLAP: f64 = 0.9;
 
 /// The logs of one node. There is at least one.
 #[derive(Clone, Debug)]
-pub struct Measurements {
+pub(crate) struct Measurements {
     /// Its network.
     pub pings: Option<PingLog>,
     /// Its process.
@@ -25,13 +25,13 @@ pub struct Measurements {
 
 impl Measurements {
     /// The names of the logs.
-    pub fn files(&self) -> String {
+    pub(crate) fn files(&self) -> String {
         let files = self.pings.iter().map(|log| log.file.as_str());
         files.chain(self.pauses.iter().map(|log| log.file.as_str())).collect::<Vec<_>>().join(" and ")
     }
 
     /// For each log, what was read and what was skipped.
-    pub fn summaries(&self) -> Vec<String> {
+    pub(crate) fn summaries(&self) -> Vec<String> {
         fn text<T>(log: &Log<T>, summary: &str) -> String {
             format!("{}: {summary} {}", log.file, log.notes.join(" ")).trim_end().to_owned()
         }
@@ -40,7 +40,7 @@ impl Measurements {
     }
 
     /// What was read, what was skipped, and what the logs cannot show.
-    pub fn notes(&self) -> Vec<String> {
+    pub(crate) fn notes(&self) -> Vec<String> {
         let durations =
             self.pings.iter().map(|log| log.duration).chain(self.pauses.iter().map(|log| log.duration));
         // With a probability of 95 %, a log contains an event that is expected three times in it.
@@ -65,7 +65,7 @@ impl Measurements {
     }
 
     /// The text of the conditions file.
-    pub fn to_conditions(&self) -> String {
+    pub(crate) fn to_conditions(&self) -> String {
         let about = quoted(&format!("as measured in {}", self.files()));
         let notes = list(self.notes().iter().map(|note| quoted(note)));
         let mut text = format!("name = \"measured\"\nabout = {about}\nnotes = {notes}\n");

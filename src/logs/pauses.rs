@@ -6,11 +6,11 @@ use crate::logs::ReplayKind;
 use crate::units::numbers::{short_duration, sort_by_number};
 
 /// At least one pause.
-pub type PauseLog = Log<LoggedPause>;
+pub(crate) type PauseLog = Log<LoggedPause>;
 
 /// One pause.
 #[derive(Clone, Debug)]
-pub struct LoggedPause {
+pub(crate) struct LoggedPause {
     /// When it started.
     pub start: Position,
     /// How long it lasted.
@@ -21,7 +21,7 @@ pub struct LoggedPause {
 
 impl PauseLog {
     /// Reads the log of a Java virtual machine, or the result of a Prometheus range query.
-    pub fn read(file: &str, text: &str) -> Result<PauseLog, FileError> {
+    pub(crate) fn read(file: &str, text: &str) -> Result<PauseLog, FileError> {
         let log =
             if prometheus::is_result(text) { prometheus::pauses(file, text)? } else { jvm::read(file, text) };
         if log.entries.is_empty() {

@@ -8,7 +8,8 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::{Log, LoggedPause, PauseLog, Ping, PingLog, Position, Timestamp, file_error, median, sorted};
-use crate::config::{FileError, printable};
+use crate::config::FileError;
+use crate::error::printable;
 use crate::units::numbers::{counted, short_duration, sort_by_number};
 use crate::units::range::TimeRange;
 

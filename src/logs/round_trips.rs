@@ -23,11 +23,11 @@ pub(super) fn one_way_loss(lost: usize, replies: usize) -> f64 {
 }
 
 /// Pings, of which at least one has a reply.
-pub type PingLog = Log<Ping>;
+pub(crate) type PingLog = Log<Ping>;
 
 /// One ping.
 #[derive(Clone, Copy, Debug)]
-pub struct Ping {
+pub(crate) struct Ping {
     /// When it was sent.
     pub sent: Position,
     /// The time until the next ping.
@@ -38,7 +38,7 @@ pub struct Ping {
 
 impl PingLog {
     /// Reads the output of `ping`, or the result of a Prometheus range query.
-    pub fn read(file: &str, text: &str) -> Result<PingLog, FileError> {
+    pub(crate) fn read(file: &str, text: &str) -> Result<PingLog, FileError> {
         let log =
             if prometheus::is_result(text) { prometheus::pings(file, text)? } else { ping::read(file, text) };
         if log.round_trips().next().is_none() {
@@ -49,17 +49,17 @@ impl PingLog {
     }
 
     /// The times of all replies.
-    pub fn round_trips(&self) -> impl Iterator<Item = f64> {
+    pub(crate) fn round_trips(&self) -> impl Iterator<Item = f64> {
         self.entries.iter().filter_map(|ping| ping.round_trip)
     }
 
     /// The median time of the replies.
-    pub fn usual_round_trip(&self) -> f64 {
+    pub(crate) fn usual_round_trip(&self) -> f64 {
         median(self.round_trips()).unwrap_or_default()
     }
 
     /// The usual time between two pings.
-    pub fn interval(&self) -> f64 {
+    pub(crate) fn interval(&self) -> f64 {
         // The median is zero if the time stamps are coarser than the interval.
         let median = median(self.entries.iter().map(|ping| ping.interval)).filter(|median| *median > 0.005);
         median.unwrap_or(self.duration / self.entries.len() as f64)

@@ -3,14 +3,14 @@
 use std::fmt;
 
 use super::leading_number;
-use crate::config::printable;
+use crate::error::{Error, printable};
 
 /// The seconds of a day.
 pub(super) const DAY: f64 = 86_400.0;
 
 /// A time by the wall clock.
 #[derive(Clone, Copy, Debug, PartialEq, serde::Serialize)]
-pub struct Timestamp {
+pub(crate) struct Timestamp {
     /// Seconds since 1970 in UTC.
     pub unix: f64,
     /// By how many seconds its time zone is ahead of UTC.
@@ -19,13 +19,13 @@ pub struct Timestamp {
 
 impl Timestamp {
     /// A Unix time between the years 2001 and 2286. Other numbers in logs are not dates.
-    pub fn from_unix(unix: f64) -> Option<Timestamp> {
+    pub(crate) fn from_unix(unix: f64) -> Option<Timestamp> {
         (1e9..1e10).contains(&unix).then_some(Timestamp { unix, offset: 0.0 })
     }
 
     /// The time at the start of a text, and the rest: `2024-05-17T03:02:10.123+0200`, `2024-05-17 03:02`, or a Unix time.
     /// `offset` applies if the text has no time zone.
-    pub fn leading(text: &str, offset: f64) -> Option<(Timestamp, &str)> {
+    pub(crate) fn leading(text: &str, offset: f64) -> Option<(Timestamp, &str)> {
         let (year, rest) = leading_number(text)?;
         if let Some(time) = Timestamp::from_unix(year) {
             return Some((Timestamp { offset, ..time }, rest));
@@ -48,23 +48,21 @@ impl Timestamp {
     }
 
     /// Reads a time from the command line.
-    pub fn parse(text: &str, offset: f64) -> Result<Timestamp, String> {
+    pub(crate) fn parse(text: &str, offset: f64) -> Result<Timestamp, Error> {
         match Timestamp::leading(text.trim(), offset) {
             Some((time, "")) => Ok(time),
-            _ => Err(format!(
-                "error: `{}` is not a time\n  = write '2024-05-17 03:02:10 +02:00'",
-                printable(text)
-            )),
+            _ => Err(Error::invalid(format!("`{}` is not a time", printable(text)))
+                .with_help("write '2024-05-17 03:02:10 +02:00'")),
         }
     }
 
     /// The time that is this many seconds later.
-    pub fn plus(self, seconds: f64) -> Timestamp {
+    pub(crate) fn plus(self, seconds: f64) -> Timestamp {
         Timestamp { unix: self.unix + seconds, ..self }
     }
 
     /// The date: `2024-05-17`.
-    pub fn date(self) -> String {
+    pub(crate) fn date(self) -> String {
         let days = ((self.unix + self.offset) / DAY) as u32;
         let year = (1970..9999).find(|year| days_before(year + 1) > days).unwrap_or(9999);
         let (mut month, mut day) = (1, days - days_before(year));
@@ -76,13 +74,13 @@ impl Timestamp {
     }
 
     /// The time of day: `03:02:10`.
-    pub fn time_of_day(self) -> String {
+    pub(crate) fn time_of_day(self) -> String {
         let seconds = (self.unix + self.offset) as u64;
         format!("{:02}:{:02}:{:02}", seconds / 3600 % 24, seconds / 60 % 60, seconds % 60)
     }
 
     /// The time zone: `UTC`, `+02:00`.
-    pub fn zone(self) -> String {
+    pub(crate) fn zone(self) -> String {
         let sign = if self.offset < 0.0 { '-' } else { '+' };
         match (self.offset.abs() / 60.0) as u32 {
             0 => "UTC".to_owned(),

@@ -4,7 +4,7 @@ use super::{DETECTION, Estimates, Metric, MetricFormula, RunRecord, Statistic};
 use crate::statistics::{self, ComparisonEstimate, Estimate, Interval, IntervalSource, SampleComparison};
 
 /// What each run adds to each metric: all that a comparison needs.
-pub struct RunContributions {
+pub(crate) struct RunContributions {
     runs: usize,
     /// In the order of [`Metric::ALL`]. Empty if a metric is not a ratio of sums.
     by_metric: Vec<Vec<(f64, f64)>>,
@@ -12,7 +12,7 @@ pub struct RunContributions {
 
 /// The metrics of one scenario.
 #[derive(Clone, Copy)]
-pub struct ScenarioMetrics<'a> {
+pub(crate) struct ScenarioMetrics<'a> {
     /// The values.
     pub estimates: &'a Estimates,
     /// What each run added to them.
@@ -53,7 +53,7 @@ pub enum IntervalMethod {
 
 impl IntervalMethod {
     /// The name in tables.
-    pub const fn word(self) -> &'static str {
+    pub(crate) const fn word(self) -> &'static str {
         match self {
             IntervalMethod::Paired => "paired",
             IntervalMethod::Unpaired => "welch",
@@ -84,7 +84,7 @@ pub enum NoIntervalReason {
 
 impl NoIntervalReason {
     /// The reason in words.
-    pub const fn describe(self) -> &'static str {
+    pub(crate) const fn describe(self) -> &'static str {
         match self {
             NoIntervalReason::MissingValue => "missing in one of the two",
             NoIntervalReason::UndetectedCrashes => "some crashes were never detected",
@@ -99,7 +99,7 @@ impl NoIntervalReason {
 
 impl RunContributions {
     /// What these runs add.
-    pub fn of(records: &[RunRecord]) -> RunContributions {
+    pub(crate) fn of(records: &[RunRecord]) -> RunContributions {
         let undetected =
             |times: &Vec<f64>| (times.iter().filter(|time| time.is_infinite()).count() as f64, 1.0);
         let of = |metric: &Metric| match metric.formula() {
@@ -139,7 +139,7 @@ fn contribution(formula: MetricFormula, run: &RunRecord) -> Option<(f64, f64)> {
 
 /// How much each metric differs from that of the reference, in the order of [`Metric::ALL`]. `are_paired` means
 /// that runs with the same number used the same random numbers.
-pub fn metric_differences(
+pub(crate) fn metric_differences(
     reference: ScenarioMetrics<'_>,
     other: ScenarioMetrics<'_>,
     are_paired: bool,

@@ -8,7 +8,7 @@ use super::{DETECTION, RunRecord};
 
 /// How a metric is computed.
 #[derive(Clone, Copy)]
-pub enum MetricFormula {
+pub(crate) enum MetricFormula {
     /// A sum of counts that the scenario or the protocol determines. It needs no interval.
     Total(fn(&RunRecord) -> u64),
     /// A sum of rare events, with an exact Poisson interval.
@@ -37,7 +37,7 @@ pub enum MetricFormula {
 
 /// A duration that belongs to a crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum CrashDuration {
+pub(crate) enum CrashDuration {
     /// From the crash until these observers declare the node dead.
     Detection(DetectedBy),
     /// From the first observer that declares it dead until the last.
@@ -59,7 +59,7 @@ pub enum DetectedBy {
 
 /// A statistic of several values.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Statistic {
+pub(crate) enum Statistic {
     /// The mean.
     Mean,
     /// The value that this share does not exceed.
@@ -68,11 +68,11 @@ pub enum Statistic {
 
 impl DetectedBy {
     /// All variants.
-    pub const ALL: [DetectedBy; 4] =
+    pub(crate) const ALL: [DetectedBy; 4] =
         [DetectedBy::Authority, DetectedBy::First, DetectedBy::Majority, DetectedBy::All];
 
     /// The name in tables.
-    pub const fn word(self) -> &'static str {
+    pub(crate) const fn word(self) -> &'static str {
         match self {
             DetectedBy::Authority => "acting",
             DetectedBy::First => "first",
@@ -82,7 +82,7 @@ impl DetectedBy {
     }
 
     /// When these observers declared the node dead.
-    pub fn detection_time(self, crash: &CrashRecord) -> Option<Time> {
+    pub(crate) fn detection_time(self, crash: &CrashRecord) -> Option<Time> {
         match self {
             DetectedBy::Authority => crash.declared,
             DetectedBy::First => crash.first_detected,
@@ -102,7 +102,7 @@ impl CrashDuration {
     ];
 
     /// The duration in seconds for each crash of a run that was detected.
-    pub fn seconds(self, run: &RunRecord) -> Vec<f64> {
+    pub(crate) fn seconds(self, run: &RunRecord) -> Vec<f64> {
         let crashes = run.outcome.crashes.iter();
         crashes.filter_map(|crash| Some(self.of(crash)?.seconds())).collect()
     }
@@ -110,7 +110,7 @@ impl CrashDuration {
     /// The durations in seconds of each run, with infinity for crashes that were not detected.
     ///
     /// A crash is left out only if the run ended too soon to tell: sooner than the longest duration of all runs.
-    pub fn samples(self, runs: &[RunRecord]) -> Vec<Vec<f64>> {
+    pub(crate) fn samples(self, runs: &[RunRecord]) -> Vec<Vec<f64>> {
         let longest =
             runs.iter().flat_map(|run| &run.outcome.crashes).filter_map(|crash| self.of(crash)).max();
         let sample = |crash: &CrashRecord, end: Time| {
@@ -153,13 +153,13 @@ impl CrashDuration {
 }
 
 /// The durations of all crashes, sorted once for all quantiles.
-pub struct CrashDurations {
+pub(crate) struct CrashDurations {
     pooled: [PooledSamples; CrashDuration::ALL.len()],
 }
 
 impl CrashDurations {
     /// The durations in these runs.
-    pub fn of(records: &[RunRecord]) -> CrashDurations {
+    pub(crate) fn of(records: &[RunRecord]) -> CrashDurations {
         let pooled = |duration: CrashDuration| PooledSamples::new(duration.samples(records));
         CrashDurations { pooled: CrashDuration::ALL.map(pooled) }
     }
@@ -167,12 +167,12 @@ impl CrashDurations {
 
 impl MetricFormula {
     /// Whether the value is an estimate, which has an interval.
-    pub fn is_estimate(self) -> bool {
+    pub(crate) fn is_estimate(self) -> bool {
         !matches!(self, MetricFormula::Total(_) | MetricFormula::Undetected)
     }
 
     /// The value over these runs; `None` if there is none.
-    pub fn estimate(self, runs: &[RunRecord], samples: &CrashDurations) -> Option<Estimate> {
+    pub(crate) fn estimate(self, runs: &[RunRecord], samples: &CrashDurations) -> Option<Estimate> {
         match self {
             MetricFormula::Total(count) => exact(runs.iter().map(count).sum::<u64>() as f64),
             MetricFormula::RareCount(count) => {

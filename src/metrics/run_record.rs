@@ -1,5 +1,7 @@
 //! The results of one run that metrics need.
 
+use std::io;
+
 use crate::engine::digest::Digest;
 use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::run_outcome::{Cause, CrashOutcome, Leadership, Outcome};
@@ -41,9 +43,21 @@ pub struct PossibleEvents {
     pub one_off_fault: bool,
 }
 
+/// Uses the details of each run, which are not kept in memory.
+pub(crate) trait RunSink: Send {
+    /// Adds a run. Runs arrive in order, while later ones are still being simulated.
+    fn add(&mut self, record: &RunRecord) -> io::Result<()>;
+}
+
+impl<S: RunSink> RunSink for Option<S> {
+    fn add(&mut self, record: &RunRecord) -> io::Result<()> {
+        self.as_mut().map_or(Ok(()), |sink| sink.add(record))
+    }
+}
+
 impl RunRecord {
     /// The record of a run with this measured time and number of nodes.
-    pub fn new(
+    pub(crate) fn new(
         number: u32,
         outcome: EngineOutput,
         measured: Span,
@@ -61,7 +75,7 @@ impl RunRecord {
     }
 
     /// Crashed nodes that restarted before they were declared dead.
-    pub fn missed(&self) -> u64 {
+    pub(crate) fn missed(&self) -> u64 {
         self.count_crashes(CrashOutcome::Missed)
     }
 
@@ -71,7 +85,7 @@ impl RunRecord {
     }
 
     /// Crashes of nodes that had wrongly been declared dead before.
-    pub fn already_declared(&self) -> u64 {
+    pub(crate) fn already_declared(&self) -> u64 {
         self.outcome.crashes.iter().filter(|crash| crash.already_declared).count() as u64
     }
 
@@ -80,7 +94,7 @@ impl RunRecord {
     }
 
     /// Wrong opinions that had not ended when the run ended.
-    pub fn wrong_opinions_censored(&self) -> u64 {
+    pub(crate) fn wrong_opinions_censored(&self) -> u64 {
         self.outcome.wrong_opinions_total() - self.outcome.wrong_opinions_ended
     }
 
@@ -90,7 +104,7 @@ impl RunRecord {
     }
 
     /// Whether wrong opinions and false suspicions with this cause are possible, or occurred.
-    pub fn has_cause(&self, cause: Cause) -> bool {
+    pub(crate) fn has_cause(&self, cause: Cause) -> bool {
         let Outcome { wrong_opinions_by_cause, false_suspicions_by_cause, .. } = &self.outcome;
         let occurred =
             wrong_opinions_by_cause[cause as usize] + false_suspicions_by_cause[cause as usize] > 0;
@@ -105,12 +119,12 @@ impl RunRecord {
     }
 
     /// Whether a partition can block messages, or did.
-    pub fn can_block_messages(&self) -> bool {
+    pub(crate) fn can_block_messages(&self) -> bool {
         self.possible.partitions || self.traffic.blocked.iter().any(|blocked| *blocked > 0)
     }
 
     /// Whether full queues can drop messages, or did.
-    pub fn can_drop_messages(&self) -> bool {
+    pub(crate) fn can_drop_messages(&self) -> bool {
         let occurred = self.traffic.dropped.iter().any(|dropped| *dropped > 0);
         occurred || self.traffic.wait_times.is_some() || self.possible.pauses
     }
@@ -136,12 +150,12 @@ impl RunRecord {
     }
 
     /// Seconds in which members were up, summed over members.
-    pub fn node_s(&self) -> f64 {
+    pub(crate) fn node_s(&self) -> f64 {
         self.outcome.node_nanos as f64 / 1e9
     }
 
     /// The part of [`RunRecord::node_s`] in which an observer watched the member.
-    pub fn watched_node_s(&self) -> f64 {
+    pub(crate) fn watched_node_s(&self) -> f64 {
         self.outcome.node_nanos.saturating_sub(self.outcome.unwatched_node_nanos) as f64 / 1e9
     }
 
@@ -161,13 +175,13 @@ impl RunRecord {
     }
 
     /// Frees the details that only files contain. Metrics need only the sums.
-    pub fn drop_details(&mut self) {
+    pub(crate) fn drop_details(&mut self) {
         self.outcome.wrong_opinions = Vec::new();
         self.traffic.by_second = Vec::new();
     }
 
     /// The load of the busiest node, relative to the average node.
-    pub fn load_imbalance(&self) -> Option<f64> {
+    pub(crate) fn load_imbalance(&self) -> Option<f64> {
         let mean = self.traffic.handled_messages as f64 / self.nodes;
         (mean > 0.0).then(|| self.traffic.busiest_node_messages as f64 / mean)
     }

@@ -1,11 +1,10 @@
 //! Compares several scenarios with the first one.
 
-pub(super) mod files;
 mod report;
 mod rows;
 
-pub use files::write_comparison;
-pub use report::comparison_report;
+pub(crate) use report::comparison_report;
+pub(crate) use rows::differences_table;
 
 use std::fmt;
 
@@ -34,7 +33,7 @@ pub struct ComparedScenario {
 
 /// Why the runs of two scenarios cannot be compared pair by pair.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum UnpairedReason {
+pub(crate) enum UnpairedReason {
     /// They used different random numbers.
     Seeds,
     /// They have different numbers of runs.
@@ -70,7 +69,7 @@ impl ComparedScenario {
 
     /// Says whether the same nodes crash at the same times in all scenarios. Only then is the whole difference due to the
     /// scenarios.
-    pub fn crashes_text(compared: &[ComparedScenario]) -> String {
+    pub(crate) fn crashes_text(compared: &[ComparedScenario]) -> String {
         let Some((first, others)) = compared.split_first() else { return String::new() };
         let count: usize = first.crashes.iter().map(Vec::len).sum();
         match ComparedScenario::first_with_other_crashes(compared) {
@@ -87,13 +86,13 @@ impl ComparedScenario {
     }
 
     /// The first scenario whose crashes differ from those of `compared[0]`.
-    pub fn first_with_other_crashes(compared: &[ComparedScenario]) -> Option<&ComparedScenario> {
+    pub(crate) fn first_with_other_crashes(compared: &[ComparedScenario]) -> Option<&ComparedScenario> {
         let first = compared.first()?;
         compared.iter().find(|other| other.crashes != first.crashes)
     }
 
     /// Why the runs cannot be paired with those of `reference`; `None` if they can.
-    pub fn unpaired_reason(&self, reference: &ComparedScenario) -> Option<UnpairedReason> {
+    pub(crate) fn unpaired_reason(&self, reference: &ComparedScenario) -> Option<UnpairedReason> {
         if self.summary.seed != reference.summary.seed {
             Some(UnpairedReason::Seeds)
         } else if self.summary.replications != reference.summary.replications {

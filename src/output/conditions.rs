@@ -7,7 +7,7 @@ use crate::tuning::false_positives_per_day;
 use crate::units::numbers::{how_often_at_most, short_duration};
 
 /// What the logs contain, and what they cannot show.
-pub fn conditions_notes(scenario: &Scenario) -> impl Iterator<Item = Block> {
+pub(crate) fn conditions_notes(scenario: &Scenario) -> impl Iterator<Item = Block> {
     scenario.conditions.iter().flat_map(|conditions| &conditions.notes).cloned().map(Block::Paragraph)
 }
 

@@ -8,7 +8,7 @@ use crate::units::numbers::{format_number, format_seconds};
 
 /// The result of checking an expectation.
 #[derive(Clone, Debug, PartialEq)]
-pub struct ExpectationResult {
+pub(crate) struct ExpectationResult {
     /// Whether it was met, at 95 % confidence.
     pub met: bool,
     /// The result in words.
@@ -16,7 +16,7 @@ pub struct ExpectationResult {
 }
 
 /// Checks an expectation against the results.
-pub fn check_expectation(expectation: &Expectation, summary: &Summary) -> ExpectationResult {
+pub(crate) fn check_expectation(expectation: &Expectation, summary: &Summary) -> ExpectationResult {
     let metric = expectation.metric;
     let Some(estimate) = summary.estimate(metric) else {
         let is_rate = matches!(metric.formula(), MetricFormula::Rate(_) | MetricFormula::Recurrence(_));

@@ -7,8 +7,7 @@ use super::predicted_detection;
 use super::setup::{cluster_text, conditions_text};
 use super::summary::Summary;
 use crate::metrics::{CrashDuration, Metric, MetricFormula, RunRecord};
-use crate::report::serialize_precisely;
-use crate::report::{Block, Report, ReportTable};
+use crate::report::{Block, Report, ReportTable, serialize_precisely};
 use crate::scenario::Scenario;
 use crate::statistics::special::student_quantile;
 use crate::statistics::{self, Estimate, Interval};
@@ -16,7 +15,7 @@ use crate::theory::{ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUn
 use crate::units::numbers::{counted, format_number, format_seconds};
 
 /// The claims of theory about a scenario and, if it was simulated, the measured values.
-pub struct Explanation<'a> {
+pub(crate) struct Explanation<'a> {
     scenario: &'a Scenario,
     claims: Vec<(TheoryClaim, Option<SimulatedValue>)>,
     simulated: bool,
@@ -52,14 +51,18 @@ const RELATIVE_ROUNDING_ERROR: f64 = 1e-9;
 
 impl<'a> Explanation<'a> {
     /// The claims of theory, without simulation.
-    pub fn of(scenario: &'a Scenario) -> Explanation<'a> {
+    pub(crate) fn of(scenario: &'a Scenario) -> Explanation<'a> {
         let claims = theory_claims(scenario, &[]);
         let claims = claims.into_iter().map(|claim| (claim, None)).collect();
         Explanation { scenario, claims, simulated: false }
     }
 
     /// The claims of theory, compared with the results of the runs.
-    pub fn with_runs(scenario: &'a Scenario, summary: &Summary, records: &[RunRecord]) -> Explanation<'a> {
+    pub(crate) fn with_runs(
+        scenario: &'a Scenario,
+        summary: &Summary,
+        records: &[RunRecord],
+    ) -> Explanation<'a> {
         let compare = |claim: TheoryClaim| {
             let simulated = SimulatedValue::of(&claim, summary, records);
             (claim, Some(simulated))
@@ -70,7 +73,7 @@ impl<'a> Explanation<'a> {
     }
 
     /// The number of claims that the runs agree with, and the descriptions of those that they disagree with.
-    pub fn agreements(&self) -> (usize, Vec<&str>) {
+    pub(crate) fn agreements(&self) -> (usize, Vec<&str>) {
         let with = |wanted: Agreement| {
             let claims = self.claims.iter();
             claims.filter(move |(_, simulated)| {
@@ -84,7 +87,7 @@ impl<'a> Explanation<'a> {
     }
 
     /// The report.
-    pub fn report(&self) -> Report {
+    pub(crate) fn report(&self) -> Report {
         let answer = match predicted_detection(self.scenario) {
             Some(detection) => format!("The detection time in theory: {detection}."),
             None => "No formula gives the detection time; hbsim run simulates it.".to_owned(),
@@ -92,7 +95,8 @@ impl<'a> Explanation<'a> {
         let setup =
             format!("{} The cluster runs {}.", cluster_text(self.scenario), conditions_text(self.scenario));
         let overview = [super::conditions::long_term_blocks(self.scenario), self.blocks()].concat();
-        Report { answer, setup, overview, ..Report::default() }
+        Report { answer, setup, overview, title: self.scenario.name.clone(), ..Report::default() }
+            .with_object(&self.object())
     }
 
     /// Whether theory and simulation agree, the claims, and their formulas.
@@ -140,14 +144,13 @@ impl<'a> Explanation<'a> {
     }
 
     /// The claims as a JSON object.
-    pub fn json(&self) -> serde_json::Result<String> {
-        let json = ExplanationJson {
+    fn object(&self) -> ExplanationJson<'_> {
+        ExplanationJson {
             scenario: &self.scenario.name,
             replications: self.scenario.replications,
             simulated: self.simulated,
             claims: self.claims.iter().map(|(claim, seen)| ClaimJson::of(claim, seen.as_ref())).collect(),
-        };
-        Ok(serde_json::to_string_pretty(&json)? + "\n")
+        }
     }
 }
 

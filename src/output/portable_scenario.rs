@@ -4,11 +4,17 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 
-use crate::config::{Document, InputFile, SourceLocation, Value, ValueKind};
+use crate::config::{Document, InputFile, Value, ValueKind};
+use crate::error::{Error, SourceLocation};
 use crate::files::ResultsFolder;
 
 /// Writes a scenario to the file `name`, and the files that it names to the subfolder `files`.
-pub fn write_scenario(folder: &ResultsFolder, name: &str, text: &str, files: &[InputFile]) -> io::Result<()> {
+pub(crate) fn write_scenario(
+    folder: &ResultsFolder,
+    name: &str,
+    text: &str,
+    files: &[InputFile],
+) -> io::Result<()> {
     let stored = stored_names(files);
     let text = replace_file_names(text, files, &stored).map_err(io::Error::other)?;
     files.iter().zip(&stored).try_for_each(|(file, stored)| folder.write(stored, &file.text))?;
@@ -31,7 +37,7 @@ fn stored_names(files: &[InputFile]) -> Vec<String> {
 }
 
 /// Repaths the name of each file in the text of a scenario.
-fn replace_file_names(text: &str, files: &[InputFile], paths: &[String]) -> Result<String, String> {
+fn replace_file_names(text: &str, files: &[InputFile], paths: &[String]) -> Result<String, Error> {
     let mut moved = text.to_owned();
     if files.is_empty() {
         return Ok(moved);
@@ -46,7 +52,7 @@ fn replace_file_names(text: &str, files: &[InputFile], paths: &[String]) -> Resu
 }
 
 /// The files that a scenario names, with the start and end of each name in the text.
-fn file_names_in(text: &str) -> Result<Vec<(String, usize, usize)>, String> {
+fn file_names_in(text: &str) -> Result<Vec<(String, usize, usize)>, Error> {
     let document = Document::parse("scenario.toml", text)?;
     let mut names = Vec::new();
     collect_file_names(document.root(), &mut names);

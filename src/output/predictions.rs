@@ -1,7 +1,7 @@
 //! A table of what theory predicts for several scenarios.
 
 use crate::metrics::DetectedBy;
-use crate::report::ReportTable;
+use crate::report::{Block, DataTable, Report, ReportTable};
 use crate::scenario::Scenario;
 use crate::theory::{PredictedValue, Prediction, timeout_range};
 use crate::units::numbers::{format_number, format_seconds, format_seconds_in_one_unit, precise_number};
@@ -9,7 +9,7 @@ use crate::units::range::MinMax;
 use crate::units::time::Span;
 
 /// What theory predicts for a scenario, and its main parameters.
-pub struct SystemPrediction {
+pub(crate) struct SystemPrediction {
     name: String,
     nodes: u32,
     interval: Span,
@@ -20,7 +20,7 @@ pub struct SystemPrediction {
 
 impl SystemPrediction {
     /// Predicts the behaviour of a scenario. `name` is shown in the table.
-    pub fn of(name: &str, scenario: &Scenario) -> SystemPrediction {
+    pub(crate) fn of(name: &str, scenario: &Scenario) -> SystemPrediction {
         SystemPrediction {
             name: name.to_owned(),
             nodes: scenario.members.node_count(),
@@ -118,7 +118,7 @@ fn format_range(min: Span, max: Span) -> String {
 }
 
 /// The predicted detection time, if theory knows its limits.
-pub fn predicted_detection(scenario: &Scenario) -> Option<String> {
+pub(crate) fn predicted_detection(scenario: &Scenario) -> Option<String> {
     let Prediction { detected_by, earliest, mean, latest, .. } = Prediction::of(scenario);
     let earliest = format_seconds(earliest.number()?);
     let limits = match latest.number() {
@@ -136,7 +136,7 @@ pub fn predicted_detection(scenario: &Scenario) -> Option<String> {
 }
 
 /// The table with a row for each scenario.
-pub fn predictions_table(all: &[SystemPrediction]) -> String {
+pub(crate) fn predictions_report(all: &[SystemPrediction]) -> Report {
     let columns = [
         "scenario",
         "#nodes",
@@ -147,7 +147,9 @@ pub fn predictions_table(all: &[SystemPrediction]) -> String {
         "#worst",
         "#messages\nper s",
     ];
-    ReportTable::new(&columns, all.iter().map(SystemPrediction::cells).collect()).to_text()
+    let table = ReportTable::new(&columns, all.iter().map(SystemPrediction::cells).collect());
+    let data = DataTable::new(&COLUMNS, all.iter().map(SystemPrediction::row).collect());
+    Report { data, ..Report::of_blocks(vec![Block::Table(table), Block::Lines(LEGEND.to_owned())]) }
 }
 
 const COLUMNS: [&str; 13] = [
@@ -166,10 +168,12 @@ const COLUMNS: [&str; 13] = [
     "messages_per_s_known",
 ];
 
-/// The same table for files: the names of the columns, and a row for each scenario. Durations are in seconds.
-pub fn prediction_rows(all: &[SystemPrediction]) -> (Vec<String>, Vec<Vec<String>>) {
-    (COLUMNS.map(str::to_owned).to_vec(), all.iter().map(SystemPrediction::row).collect())
-}
+/// The explanation below the table of predictions.
+const LEGEND: &str = "\
+These values are predicted, not simulated, for the faults in each scenario.
+Best and worst are limits of the detection time. ≥ and ≤ mark bounds, – means unknown.
+hbsim explain NAME shows the formulas, hbsim run NAME simulates the system.
+";
 
 #[cfg(test)]
 mod tests {

@@ -12,12 +12,11 @@ mod tests;
 
 use super::setup::{all_values, author_notes, cluster_text, few_runs_note};
 use super::{ChartData, Explanation, Summary, Timeline};
+use crate::config::Assignment;
 use crate::engine::outcome::run_outcome::Cause;
-use crate::metrics::Metric;
-use crate::metrics::RunRecord;
+use crate::metrics::{Metric, RunRecord};
 use crate::report::chart::Chart;
 use crate::report::{Block, Report, Section};
-use crate::runner::Experiment;
 use crate::scenario::Scenario;
 use crate::statistics::Estimate;
 use answer::Question;
@@ -35,9 +34,11 @@ pub(super) const WRONG_OPINION_CAUSES: [(&str, Metric); Cause::ALL.len()] = [
 ];
 
 /// The results of all runs of a scenario.
-pub struct RunReport<'a> {
-    /// The command, with its changes to the scenario.
-    pub experiment: &'a Experiment,
+pub(crate) struct RunReport<'a> {
+    /// The values that the request has set.
+    pub assignments: &'a [Assignment],
+    /// Whether the request has changed what is simulated.
+    pub is_changed: bool,
     /// The scenario.
     pub scenario: &'a Scenario,
     /// The estimates.
@@ -50,12 +51,12 @@ pub struct RunReport<'a> {
 
 impl RunReport<'_> {
     /// Whether the timeline of a run is the chart that answers the question.
-    pub fn needs_timeline(&self) -> bool {
+    pub(crate) fn needs_timeline(&self) -> bool {
         matches!(self.question(), Question::Leader | Question::Partition)
     }
 
     /// The report. Its details take time to calculate, so they are optional.
-    pub fn report(&self, timeline: Option<&Timeline<'_>>, with_details: bool) -> Report {
+    pub(crate) fn report(&self, timeline: Option<&Timeline<'_>>, with_details: bool) -> Report {
         let (question, chart) = (self.question(), self.main_chart(timeline));
         let details = if with_details { self.details(timeline, chart.as_ref()) } else { Vec::new() };
         let mut overview = vec![Block::Facts(self.facts())];
@@ -73,7 +74,6 @@ impl RunReport<'_> {
             overview,
             details,
             footer: vec![format!("digest {}", self.summary.digest)],
-            command: self.experiment.command.clone(),
             ..Report::default()
         }
     }
@@ -102,7 +102,7 @@ impl RunReport<'_> {
         let is_new = |chart: &Chart| main_chart.is_none_or(|main| main.title != chart.title);
         let theory = Explanation::with_runs(self.scenario, self.summary, self.records);
         vec![
-            author_notes(self.scenario, self.experiment),
+            author_notes(self.scenario, self.is_changed),
             Section::new("More charts", charts.into_iter().flatten().filter(is_new).map(Block::Chart)),
             Section::new("One run", timeline.into_iter().flat_map(Timeline::blocks)),
             Section::new("Metrics of all runs together", [Block::Table(self.metrics())]),

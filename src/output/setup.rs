@@ -2,8 +2,7 @@
 
 use crate::detectors::DetectorKind;
 use crate::engine::monitoring::CheckSchedule;
-use crate::report::{Block, Section};
-use crate::runner::Experiment;
+use crate::report::{Block, Remark, Section};
 use crate::scenario::Scenario;
 use crate::topologies::DetectionModel;
 use crate::units::numbers::{counted, format_number, format_seconds, short_duration};
@@ -142,15 +141,24 @@ pub(super) fn range_text([low, high]: [String; 2]) -> String {
 }
 
 /// What the author of the scenario says about it. After a change it may be wrong, and is left out.
-pub(super) fn author_notes(scenario: &Scenario, experiment: &Experiment) -> Section {
+pub(super) fn author_notes(scenario: &Scenario, is_changed: bool) -> Section {
     let notes = [("", &scenario.about), ("Notice: ", &scenario.notice), ("Try: ", &scenario.suggestion)];
-    let notes = notes.into_iter().filter(|(_, text)| !text.is_empty() && !experiment.changes_scenarios());
+    let notes = notes.into_iter().filter(|(_, text)| !text.is_empty() && !is_changed);
     Section::new("About this scenario", notes.map(|(start, text)| Block::Paragraph(format!("{start}{text}"))))
+}
+
+/// With fewer runs, intervals are unreliable.
+const ENOUGH_RUNS: u32 = 10;
+
+/// A warning for readers of CSV and JSON if there are too few runs.
+pub(crate) fn few_runs_remark(runs: u32) -> Option<Remark> {
+    (runs < ENOUGH_RUNS)
+        .then(|| Remark::for_data("warning: 95 % intervals are unreliable with fewer than 10 runs"))
 }
 
 /// A warning if there are too few runs.
 pub(super) fn few_runs_note(replications: u32) -> Option<Block> {
-    (replications < 10)
+    (replications < ENOUGH_RUNS)
         .then(|| Block::Note("Use --replications 10 or more for reliable intervals.".to_owned()))
 }
 

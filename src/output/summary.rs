@@ -3,28 +3,28 @@
 use std::io;
 
 use crate::engine::digest::Digest;
-use crate::metrics::Metric;
-use crate::metrics::{Estimates, RunRecord};
-use crate::report::{DataTable, DataWriter};
+use crate::metrics::{Estimates, Metric, RunRecord};
+use crate::report::{DataColumn, DataFormat, DataTable};
 use crate::scenario::Scenario;
 use crate::statistics::{Estimate, Interval};
 use crate::theory::wrong_opinions_per_pair_day;
 use crate::units::numbers::precise_number;
 
 /// The estimates of all metrics of a scenario.
+#[derive(Clone, Debug)]
 pub struct Summary {
     /// The name of the scenario.
-    pub name: String,
+    pub(crate) name: String,
     /// The seed of the scenario.
-    pub seed: u64,
+    pub(crate) seed: u64,
     /// The number of runs.
-    pub replications: u32,
+    pub(crate) replications: u32,
     /// The estimates.
-    pub estimates: Estimates,
+    pub(crate) estimates: Estimates,
     /// The calculated number of wrong opinions per pair and day, if there is a formula. It does not depend on the simulation.
-    pub calculated: Option<f64>,
+    pub(crate) calculated: Option<f64>,
     /// The digest of all runs.
-    pub digest: Digest,
+    pub(crate) digest: Digest,
 }
 
 impl Summary {
@@ -33,8 +33,13 @@ impl Summary {
         self.estimates.get(metric)
     }
 
+    /// A hash of all results. It is the same on every machine.
+    pub fn digest(&self) -> String {
+        self.digest.to_string()
+    }
+
     /// Summarises all runs of a scenario.
-    pub fn of(scenario: &Scenario, records: &[RunRecord]) -> Summary {
+    pub(crate) fn of(scenario: &Scenario, records: &[RunRecord]) -> Summary {
         let mut digest = Digest::default();
         records.iter().for_each(|record| digest.add_digest(record.digest));
         Summary {
@@ -48,12 +53,15 @@ impl Summary {
     }
 
     /// A table with all columns and a row for each summary.
-    pub fn table<'a>(summaries: impl IntoIterator<Item = &'a Summary>) -> DataTable {
-        DataTable { columns: Summary::columns(), rows: summaries.into_iter().map(Summary::cells).collect() }
+    pub(crate) fn table<'a>(summaries: impl IntoIterator<Item = &'a Summary>) -> DataTable {
+        let rows: Vec<Vec<String>> = summaries.into_iter().map(Summary::cells).collect();
+        let mut columns = CsvColumns::new(Summary::columns());
+        rows.iter().for_each(|row| columns.inspect(row));
+        DataTable { rows, ..columns.into_table() }
     }
 
     /// The names of the columns of `summary.csv`.
-    pub fn columns() -> Vec<String> {
+    pub(crate) fn columns() -> Vec<String> {
         let mut columns = vec!["scenario".to_owned(), "seed".to_owned(), "replications".to_owned()];
         for metric in Metric::ALL {
             columns.push(metric.name().to_owned());
@@ -68,7 +76,7 @@ impl Summary {
     }
 
     /// The row of `summary.csv`.
-    pub fn cells(&self) -> Vec<String> {
+    pub(crate) fn cells(&self) -> Vec<String> {
         let mut cells = vec![self.name.clone(), self.seed.to_string(), self.replications.to_string()];
         for metric in Metric::ALL {
             let estimate = self.estimate(*metric);
@@ -132,44 +140,39 @@ const CONDITIONAL_COLUMNS: [(Metric, Metric); 5] = [
     (Metric::SplitBrain, Metric::SplitBrain),
 ];
 
-/// Chooses the columns of a CSV table of metrics. It must see all rows first, because it omits empty columns.
-pub struct CsvColumns {
-    names: Vec<String>,
-    is_wanted: Vec<bool>,
-    has_value: Vec<bool>,
-}
+/// Chooses the columns that CSV has of a table of metrics. It must see all rows.
+pub(crate) struct CsvColumns(Vec<DataColumn>);
 
 impl CsvColumns {
-    /// Chooses all of these columns, or only the main metrics and the columns that name a row.
-    pub fn new(names: Vec<String>, all_columns: bool) -> CsvColumns {
+    /// The main columns are the main metrics, and those that name a row.
+    pub(crate) fn new(names: Vec<String>) -> CsvColumns {
         let of_summary = Summary::columns();
         let upper_limit = format!("{}_high", Metric::FalsePositivesPerNodeDay.name());
         let main =
             [&MAIN_METRICS.map(Metric::name)[..], &["scenario", "replications", &upper_limit]].concat();
-        let is_wanted =
-            |name: &String| all_columns || main.contains(&name.as_str()) || !of_summary.contains(name);
-        CsvColumns {
-            is_wanted: names.iter().map(is_wanted).collect(),
-            has_value: vec![false; names.len()],
-            names,
-        }
+        let column = |name: String| DataColumn {
+            is_main: main.contains(&name.as_str()) || !of_summary.contains(&name),
+            has_value: false,
+            name,
+        };
+        CsvColumns(names.into_iter().map(column).collect())
     }
 
-    /// Also chooses this column, if it exists.
-    pub fn include(&mut self, name: &str) {
+    /// Makes this a main column, if it exists.
+    pub(crate) fn include(&mut self, name: &str) {
         if let Some(position) = self.position(name) {
-            self.is_wanted[position] = true;
+            self.0[position].is_main = true;
         }
     }
 
     fn position(&self, name: &str) -> Option<usize> {
-        self.names.iter().position(|candidate| candidate == name)
+        self.0.iter().position(|column| column.name == name)
     }
 
     /// Notes which columns a row needs.
-    pub fn inspect(&mut self, row: &[String]) {
-        for (has_value, cell) in self.has_value.iter_mut().zip(row) {
-            *has_value |= !cell.is_empty();
+    pub(crate) fn inspect(&mut self, row: &[String]) {
+        for (column, cell) in self.0.iter_mut().zip(row) {
+            column.has_value |= !cell.is_empty();
         }
         for (column, count) in CONDITIONAL_COLUMNS {
             if self.position(count.name()).is_some_and(|position| row[position] != "0") {
@@ -178,34 +181,22 @@ impl CsvColumns {
         }
     }
 
-    /// Begins a table with the chosen columns.
-    pub fn writer<'a>(&self, to: impl io::Write + 'a) -> io::Result<DataWriter<'a>> {
-        let kept =
-            self.is_wanted.iter().zip(&self.has_value).map(|(is_wanted, has_value)| *is_wanted && *has_value);
-        DataWriter::csv(&self.names, kept.collect(), to)
+    /// A table with these columns and no rows.
+    pub(crate) fn into_table(self) -> DataTable {
+        DataTable { columns: self.0, rows: Vec::new() }
     }
-}
-
-/// Writes a table as CSV. Of a table of summaries, only the main columns are written unless `all_columns` is set.
-pub fn write_csv(table: &DataTable, all_columns: bool, to: impl io::Write) -> io::Result<()> {
-    if table.columns != Summary::columns() {
-        return table.write_csv(to);
-    }
-    let mut columns = CsvColumns::new(Summary::columns(), all_columns);
-    table.rows.iter().for_each(|row| columns.inspect(row));
-    columns.writer(to)?.write_all(&table.rows)
 }
 
 /// Writes `runs.csv`.
-pub fn write_runs_csv(
+pub(crate) fn write_runs_csv(
     scenario: &Scenario,
     records: &[RunRecord],
-    all_columns: bool,
+    format: DataFormat,
     to: impl io::Write,
 ) -> io::Result<()> {
     let rows = || records.iter().map(|record| run_cells(scenario, record));
-    let mut columns = CsvColumns::new(run_columns(), all_columns);
+    let mut columns = CsvColumns::new(run_columns());
     columns.include(Metric::WrongOpinions.name()); // Shows the runs that `hbsim why` can explain.
     rows().for_each(|row| columns.inspect(&row));
-    columns.writer(to)?.write_all(rows())
+    columns.into_table().writer(format, to)?.write_all(rows())
 }

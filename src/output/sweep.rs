@@ -2,7 +2,7 @@
 
 mod report;
 
-pub use report::SweepReport;
+pub(crate) use report::SweepReport;
 
 use super::summary::Summary;
 use crate::metrics::RunRecord;
@@ -11,7 +11,7 @@ use crate::scenario::Scenario;
 use crate::units::numbers::exact_seconds;
 
 /// The results of a cell.
-pub struct CellRow {
+pub(crate) struct CellRow {
     /// The number of the cell, from 0.
     pub cell: u32,
     /// The values of the swept keys.
@@ -26,7 +26,7 @@ pub struct CellRow {
 
 impl CellRow {
     /// Summarises the runs of a cell.
-    pub fn of(cell: u32, labels: Vec<String>, scenario: &Scenario, records: &[RunRecord]) -> CellRow {
+    pub(crate) fn of(cell: u32, labels: Vec<String>, scenario: &Scenario, records: &[RunRecord]) -> CellRow {
         let summary = Summary::of(scenario, records);
         // With a single observer, the rate of a pair is also the rate of the node.
         let has_single_observer = scenario.topology_model().has_single_observer;
@@ -42,7 +42,7 @@ impl CellRow {
 }
 
 /// The columns of the table of cells: the swept keys, then the summary.
-pub struct CellColumns {
+pub(crate) struct CellColumns {
     swept: Vec<SweptColumn>,
 }
 
@@ -56,7 +56,7 @@ struct SweptColumn {
 
 impl CellColumns {
     /// The columns for a sweep over `keys`. `labels` has their values in each cell.
-    pub fn new(keys: &[String], labels: impl Iterator<Item = Vec<String>>) -> CellColumns {
+    pub(crate) fn new(keys: &[String], labels: impl Iterator<Item = Vec<String>>) -> CellColumns {
         let mut has_duration = vec![false; keys.len()];
         for (key, label) in labels.flat_map(|labels| labels.into_iter().enumerate()) {
             has_duration[key] |= seconds(&label).is_some();
@@ -76,12 +76,12 @@ impl CellColumns {
     }
 
     /// The names of the columns.
-    pub fn names(&self) -> Vec<String> {
+    pub(crate) fn names(&self) -> Vec<String> {
         self.swept.iter().map(|column| column.name.clone()).chain(Summary::columns()).collect()
     }
 
     /// The cells of a row.
-    pub fn cells(&self, row: &CellRow) -> Vec<String> {
+    pub(crate) fn cells(&self, row: &CellRow) -> Vec<String> {
         let swept = self.swept.iter().map(|column| match column.in_seconds {
             true => seconds(&row.labels[column.key]).unwrap_or_default(),
             false => row.labels[column.key].clone(),

@@ -3,12 +3,12 @@
 use std::path::Path;
 
 use super::*;
-use crate::config::Document;
-use crate::engine::simulation::RunControl;
-use crate::metrics::RunRecord;
+use crate::config::{Assignment, Document};
+use crate::engine::control::RunControl;
+use crate::metrics::{RunRecord, RunSink};
 use crate::report::chart::Drawing;
-use crate::report::{Block, Report, to_text};
-use crate::runner::{Experiment, RunSink, ScenarioRunner};
+use crate::report::{Block, Report};
+use crate::runner::ScenarioRunner;
 use crate::scenario::Scenario;
 use crate::sweep::Sweep;
 
@@ -33,30 +33,26 @@ fn simulate(document: &Document) -> (Scenario, Vec<RunRecord>) {
     (scenario, records)
 }
 
-fn experiment() -> Experiment {
-    Experiment::new(String::new(), Vec::new(), Vec::new())
-}
-
 pub(super) fn run_report(text: &str, changes: &[&str]) -> Report {
     let (scenario, records) = &simulate(&document(text, changes));
     let chart_data = &mut ChartData::of(scenario);
     records.iter().for_each(|record| chart_data.add(record).expect("it cannot fail"));
-    let timeline = Timeline::simulate(scenario, records, &RunControl::default()).ok().flatten();
+    let timeline = crate::commands::timeline(scenario, records, &RunControl::default());
     let summary = &Summary::of(scenario, records);
-    RunReport { experiment: &experiment(), scenario, summary, records, chart_data }
+    RunReport { assignments: &[], is_changed: false, scenario, summary, records, chart_data }
         .report(timeline.as_ref(), true)
 }
 
 fn sweep(axes: &[&str]) -> Report {
     let mut base = document(&format!("{SMALL}network.loss = 0.1"), &[]);
-    let axes: Vec<String> = axes.iter().map(|axis| (*axis).to_owned()).collect();
+    let axes: Vec<_> = axes.iter().map(|axis| Assignment::parse("--sweep", axis).expect("an axis")).collect();
     let sweep = Sweep::extract(&mut base, &axes, &[]).unwrap_or_else(|error| panic!("{error}"));
     let mut report = SweepReport::new(sweep.combinations() as u32);
     for cell in 0..sweep.combinations() {
         let (scenario, records) = simulate(&sweep.document(&base, cell).expect("a document"));
         report.add(&CellRow::of(cell as u32, sweep.labels(cell), &scenario, &records));
     }
-    report.finish(&experiment(), &simulate(&base).0, sweep.axes())
+    report.finish(&simulate(&base).0, false, sweep.axes())
 }
 
 /// Compares the small scenario with a changed one.
@@ -65,7 +61,7 @@ fn compare(changes: &[&str]) -> Report {
         let (scenario, records) = simulate(&document(SMALL, changes));
         ComparedScenario::of(&scenario, &records)
     });
-    comparison_report(&compared, String::new())
+    comparison_report(&compared)
 }
 
 pub(super) fn main_chart(report: &Report) -> Option<&Drawing> {
@@ -106,10 +102,10 @@ fn upper_limits_are_not_part_of_a_curve_and_constant_traffic_is_not_drawn() {
 fn a_large_sweep_has_twelve_rows_unless_all_are_requested() {
     let report = sweep(&["detector.timeout='2s..9s step 1s'", "network.loss=0,0.1"]);
     let rows = |all| {
-        to_text(&report, all).lines().filter(|line| line.starts_with(' ') && line.ends_with("B/s")).count()
+        report.to_text(all).lines().filter(|line| line.starts_with(' ') && line.ends_with("B/s")).count()
     };
     assert_eq!([rows(false), rows(true)], [12, 12 + 16]);
-    assert!(to_text(&report, false).contains("12 of 16 settings are shown."));
+    assert!(report.to_text(false).contains("12 of 16 settings are shown."));
     assert!(!report.answer.contains("fastest"), "a better network is not a better setting");
 }
 

@@ -12,12 +12,11 @@ pub(super) use node_histories::{Lasting, NodeHistories, NodeProblem, degradation
 use super::charts::time_axis;
 use super::setup::list_text;
 use crate::engine::cluster::NodeId;
-use crate::engine::simulation::RunControl;
+use crate::engine::event_log::{EventFilter, RecordedEvents};
+use crate::engine::outcome::run_outcome::Outcome;
 use crate::engine::traits::{Authority, Opinion};
-use crate::metrics::RunRecord;
 use crate::report::Block;
 use crate::report::chart::{Chart, ConditionPeriod, Drawing, Lane, NodeCondition, OpinionPeriod};
-use crate::runner::{RunCost, RunnerError, ScenarioRunner};
 use crate::scenario::Scenario;
 use crate::units::numbers::{counted, format_number, short_duration, sort_by_number};
 use crate::units::range::TimeRange;
@@ -27,12 +26,9 @@ use crate::units::time::Time;
 const MAX_OBSERVERS: usize = 4;
 /// The maximum number of periods of each kind per lane.
 const MAX_PER_LANE: usize = 100;
-/// A run is only simulated again if it has fewer events and needs less memory than this.
-const MAX_EVENTS_TO_REPEAT: f64 = 2e7;
-const MAX_BYTES_TO_REPEAT: f64 = 2e9;
 
 /// What happened to some nodes in one run.
-pub struct Timeline<'a> {
+pub(crate) struct Timeline<'a> {
     scenario: &'a Scenario,
     run: u32,
     nodes: Vec<NodeId>,
@@ -42,25 +38,24 @@ pub struct Timeline<'a> {
 }
 
 impl<'a> Timeline<'a> {
-    /// Simulates the first run with a wrong opinion, or else with a crash, twice again: to choose nodes, and to record
-    /// their events. Returns `None` if that would take too long.
-    pub fn simulate(
+    /// The nodes whose events say most about a run, and the filter that records these events.
+    pub(crate) fn choose_nodes(
+        scenario: &Scenario,
+        run: u32,
+        outcome: &Outcome,
+    ) -> (Vec<NodeId>, EventFilter) {
+        let nodes = shown_nodes::choose(scenario, run, outcome);
+        let filter = shown_nodes::event_filter(&nodes);
+        (nodes, filter)
+    }
+
+    /// The timeline of these nodes.
+    pub(crate) fn new(
         scenario: &'a Scenario,
-        records: &[RunRecord],
-        control: &RunControl,
-    ) -> Result<Option<Timeline<'a>>, RunnerError> {
-        let runner = ScenarioRunner { scenario, by_second: false };
-        let RunCost { events, memory_bytes, .. } = RunCost::of(&runner);
-        if events > MAX_EVENTS_TO_REPEAT || memory_bytes > MAX_BYTES_TO_REPEAT {
-            return Ok(None);
-        }
-        let chosen = records
-            .iter()
-            .min_by_key(|run| (run.outcome.wrong_opinions_total() == 0, run.outcome.crashes.is_empty()));
-        let run = chosen.map_or(0, |run| run.number);
-        let simulate = |filter| runner.simulate(run, filter, control).ok_or(RunnerError::Interrupted);
-        let nodes = shown_nodes::choose(scenario, run, &simulate(None)?.outcome);
-        let log = simulate(Some(shown_nodes::event_filter(&nodes)))?.event_log;
+        run: u32,
+        nodes: Vec<NodeId>,
+        log: &RecordedEvents,
+    ) -> Timeline<'a> {
         let end = log
             .events
             .last()
@@ -68,11 +63,11 @@ impl<'a> Timeline<'a> {
             .map_or(Time::ZERO + scenario.duration, |last| last.at);
         let histories = NodeHistories::of(
             scenario,
-            &log,
+            log,
             &nodes.iter().copied().collect(),
             TimeRange { from: Time::ZERO, until: end },
         );
-        Ok(Some(Timeline { scenario, run, nodes, histories, end: end.since_start().seconds() }))
+        Timeline { scenario, run, nodes, histories, end: end.since_start().seconds() }
     }
 
     /// The chart of the whole run, with a note. There is none if nothing happened.

@@ -16,7 +16,7 @@ use crate::units::time::Time;
 
 /// The events of a run, and where they come from.
 #[derive(Clone, Copy)]
-pub struct Trace<'a> {
+pub(crate) struct Trace<'a> {
     /// The scenario.
     pub scenario: &'a Scenario,
     /// The number of the run.
@@ -69,7 +69,7 @@ impl Trace<'_> {
     }
 
     /// The time up to which no event is missing.
-    pub fn complete_until(&self) -> Time {
+    pub(crate) fn complete_until(&self) -> Time {
         let last = self.event_log.events.last().filter(|_| self.event_log.omitted > 0);
         last.map_or(self.window.until, |last| last.at)
     }

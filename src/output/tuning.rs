@@ -4,7 +4,7 @@ mod data;
 
 use std::collections::BTreeSet;
 
-pub use data::{write_tuning, write_tuning_json};
+pub(crate) use data::write_tuning;
 
 use crate::metrics::Statistic;
 use crate::report::chart::{AxisUnit, Chart, Curve, Drawing, NumberAxis, VerticalLine};
@@ -18,8 +18,8 @@ use crate::units::numbers::{
 /// Lower rates are not shown, because something else will go wrong first.
 const NEGLIGIBLE: f64 = 0.001;
 
-/// The result of a search. `command` repeats it.
-pub fn tuning_report(tuning: &Tuning, command: &str) -> Report {
+/// The result of a search.
+pub(crate) fn tuning_report(tuning: &Tuning) -> Report {
     let Tuning { chosen, scenario, goals, .. } = tuning;
     let mut overview = Vec::new();
     let lines = lines_to_paste(chosen);
@@ -56,9 +56,11 @@ pub fn tuning_report(tuning: &Tuning, command: &str) -> Report {
                 counted(crashes as f64, "simulated crash")
             ),
         }],
-        command: command.to_owned(),
+        missed_goal: !chosen.meets(goals),
         data: data::table(tuning),
+        ..Report::default()
     }
+    .with_object(&data::object(tuning))
 }
 
 fn goals_of(tuning: &Tuning) -> (DetectionGoal, FalsePositivesGoal) {

@@ -12,6 +12,8 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
+pub(crate) use alarm::{ALARM_MARGIN_SECONDS, Reproduction};
+
 use crate::engine::cluster::{NodeId, Pair};
 use crate::engine::event_log::{
     ActiveFault, Event, EventFilter, MessageStep, Period, ROLE_MESSAGE, RecordedEvents, Silence, TimedEvent,
@@ -20,14 +22,14 @@ use crate::engine::network::partitions::Partitions;
 use crate::engine::outcome::run_outcome::{Cause, CrashRecord, Outcome, WrongOpinion, WrongOpinionEnd};
 use crate::engine::traits::{DegradedLinks, FaultEffect, Opinion};
 use crate::logs::Timestamp;
-use crate::report::push_wrapped;
+use crate::report::{Block, Report, ReportTable};
 use crate::scenario::Scenario;
 use crate::units::range::TimeRange;
 use crate::units::time::{Span, Time};
 
 /// The wrong opinion or the crash to explain.
 #[derive(Clone, Copy, Debug)]
-pub struct Incident<'a> {
+pub(crate) struct Incident<'a> {
     /// The scenario in which it happened.
     pub scenario: &'a Scenario,
     /// The number of the run.
@@ -44,7 +46,7 @@ pub struct Incident<'a> {
 
 /// A wrong opinion or a crash.
 #[derive(Clone, Copy, Debug)]
-pub enum IncidentKind<'a> {
+pub(crate) enum IncidentKind<'a> {
     /// An observer considered a subject dead that was up.
     WrongOpinion(&'a WrongOpinion),
     /// A node crashed.
@@ -56,7 +58,7 @@ type SettingTest<'a> = &'a dyn Fn(&str, &dyn Fn(&Outcome) -> bool) -> bool;
 
 /// The explanation.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct IncidentReport {
+pub(crate) struct IncidentReport {
     /// What happened and why, in one or two sentences.
     pub answer: String,
     /// Paragraphs with the details, and with what would have helped.
@@ -80,7 +82,7 @@ pub struct IncidentReport {
 
 /// An event, or a summary of several events.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct IncidentEvent {
+pub(crate) struct IncidentEvent {
     /// The time; `None` for a summary.
     #[serde(rename = "time_s")]
     pub at: Option<Time>,
@@ -102,7 +104,7 @@ const MAX_EVENT_LINES: usize = 60;
 impl<'a> Incident<'a> {
     /// Selects the events that the explanation needs: all faults, the opinions about the subject, and the messages between
     /// it and its observer.
-    pub fn event_filter(&self) -> EventFilter {
+    pub(crate) fn event_filter(&self) -> EventFilter {
         let relays_heartbeats = self.scenario.topology_properties().relays_heartbeats;
         let (observer, subject, any_loss_matters) = match self.kind {
             IncidentKind::WrongOpinion(WrongOpinion { pair, cause, .. }) => {
@@ -187,7 +189,7 @@ impl<'a> Incident<'a> {
     }
 
     /// Explains the incident with the recorded events. A setting is suggested only if `helps` confirms it.
-    pub fn explain(&self, event_log: &RecordedEvents, helps: SettingTest<'_>) -> IncidentReport {
+    pub(crate) fn explain(&self, event_log: &RecordedEvents, helps: SettingTest<'_>) -> IncidentReport {
         match self.kind {
             IncidentKind::WrongOpinion(wrong_opinion) => {
                 let Pair { observer, subject } = wrong_opinion.pair;
@@ -347,44 +349,29 @@ fn concerns_pair(
 }
 
 impl IncidentReport {
-    /// Formats the report as text with at most 80 characters per line.
-    pub fn text(&self) -> String {
-        let mut page = String::new();
-        push_wrapped(&mut page, "", &self.answer);
-        for paragraph in &self.explanation {
-            page.push('\n');
-            push_wrapped(&mut page, "", paragraph);
-        }
-        for (position, setting) in self.settings.iter().enumerate() {
-            page.push_str(if position == 0 { "\nTry:" } else { " or:" });
-            page.push_str(&format!(" --set {setting}\n"));
+    /// The report.
+    pub(crate) fn to_report(&self) -> Report {
+        let mut blocks: Vec<Block> = self.explanation.iter().cloned().map(Block::Paragraph).collect();
+        if !self.settings.is_empty() {
+            blocks.push(Block::Lines(format!("Try: --set {}", self.settings.join("\n or: --set "))));
         }
         if !self.lines_to_paste.is_empty() {
-            page.push_str(&format!("\n{}\n", self.lines_to_paste.join("\n")));
+            blocks.push(Block::Lines(self.lines_to_paste.join("\n")));
         }
-        if self.title.is_empty() {
-            return page;
-        }
-        page.push('\n');
-        push_wrapped(&mut page, "", &self.title);
-        let headings = ["time".to_owned(), self.reference.map_or(String::new(), |(name, _)| name.to_owned())];
-        let times: Vec<[String; 2]> = self.events.iter().map(|event| self.time_cells(event.at)).collect();
-        let widths = [0, 1].map(|column| {
-            let cells = times.iter().chain([&headings]).map(|cells| cells[column].chars().count());
-            cells.max().unwrap_or(0)
-        });
-        let margin = |[time, relative]: &[String; 2]| {
-            let gap = if widths[1] > 0 { "  " } else { "" };
-            format!("{time:>0$}{gap}{relative:>1$}  ", widths[0], widths[1])
+        blocks.push(Block::Paragraph(self.title.clone()));
+        blocks.extend((!self.events.is_empty()).then(|| Block::Table(self.events_table())));
+        let question = "What happened, and why?".to_owned();
+        Report { question, answer: self.answer.clone(), ..Report::of_blocks(blocks) }.with_object(self)
+    }
+
+    fn events_table(&self) -> ReportTable {
+        let row = |[time, relative]: [String; 2], text: &str| match self.reference {
+            Some(_) => vec![time, relative, text.to_owned()],
+            None => vec![time, text.to_owned()],
         };
-        if !self.events.is_empty() {
-            page.push_str(margin(&headings).trim_end());
-            page.push('\n');
-        }
-        for (event, cells) in self.events.iter().zip(&times) {
-            push_wrapped(&mut page, &margin(cells), &event.text);
-        }
-        page
+        let headings = ["time", self.reference.map_or("", |(name, _)| name)].map(|name| format!("#{name}"));
+        let rows = self.events.iter().map(|event| row(self.time_cells(event.at), &event.text));
+        ReportTable { ends_in_sentences: true, ..ReportTable::new(&row(headings, ""), rows.collect()) }
     }
 
     /// The time of an event, and the time relative to the reference.
@@ -397,16 +384,11 @@ impl IncidentReport {
         });
         [self.clock.format(at), relative.unwrap_or_default()]
     }
-
-    /// Formats the report as a JSON object.
-    pub fn json(&self) -> serde_json::Result<String> {
-        Ok(serde_json::to_string_pretty(self)? + "\n")
-    }
 }
 
 /// The time by the wall clock at which a run starts, if it replays real events.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
-pub struct Clock(pub Option<Timestamp>);
+pub(crate) struct Clock(pub Option<Timestamp>);
 
 impl Clock {
     /// `12.345 s`, or `03:02:12.345` by the wall clock.

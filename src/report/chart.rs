@@ -95,7 +95,7 @@ pub struct NumberAxis {
 
 impl NumberAxis {
     /// The same axis, logarithmic if the largest of the values is at least 30 times the smallest.
-    pub fn fitted_to(self, values: impl Iterator<Item = f64>) -> NumberAxis {
+    pub(crate) fn fitted_to(self, values: impl Iterator<Item = f64>) -> NumberAxis {
         let (min, max) =
             values.fold((f64::INFINITY, 0.0), |(min, max), value| (value.min(min), value.max(max)));
         NumberAxis { logarithmic: min > 0.0 && max >= 30.0 * min, ..self }
@@ -192,7 +192,7 @@ pub enum NodeCondition {
 
 impl NodeCondition {
     /// The condition as an adjective.
-    pub const fn name(self) -> &'static str {
+    pub(crate) const fn name(self) -> &'static str {
         match self {
             NodeCondition::Crashed => "crashed",
             NodeCondition::Paused => "paused",

@@ -10,58 +10,101 @@ use crate::units::numbers::precise_number;
 /// A table for other programs.
 #[derive(Clone, Debug, Default)]
 pub struct DataTable {
-    /// The names of the columns.
-    pub columns: Vec<String>,
+    /// The columns.
+    pub columns: Vec<DataColumn>,
     /// The rows. A cell without a value is empty.
     pub rows: Vec<Vec<String>>,
 }
 
+/// A column of a [`DataTable`].
+#[derive(Clone, Debug)]
+pub struct DataColumn {
+    /// Its name.
+    pub name: String,
+    /// Whether CSV has it without `--all-columns`.
+    pub is_main: bool,
+    /// Whether any row has a value. CSV leaves out empty columns.
+    pub has_value: bool,
+}
+
+/// The formats of a [`DataTable`].
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum DataFormat {
+    /// CSV.
+    Csv {
+        /// Whether it has more than the main columns.
+        all_columns: bool,
+    },
+    /// An array of objects with the column names as keys.
+    Json,
+}
+
 impl DataTable {
-    /// Writes the table as CSV, without empty columns.
-    pub fn write_csv(&self, to: impl Write) -> io::Result<()> {
-        let is_kept =
-            |column: usize| self.rows.is_empty() || self.rows.iter().any(|row| !row[column].is_empty());
-        let kept = (0..self.columns.len()).map(is_kept).collect();
-        DataWriter::csv(&self.columns, kept, to)?.write_all(&self.rows)
+    /// A table in which all columns are main columns.
+    pub(crate) fn new(names: &[impl ToString], rows: Vec<Vec<String>>) -> DataTable {
+        let column = |position: usize| DataColumn {
+            name: names[position].to_string(),
+            is_main: true,
+            has_value: rows.is_empty() || rows.iter().any(|row| !row[position].is_empty()),
+        };
+        DataTable { columns: (0..names.len()).map(column).collect(), rows }
     }
 
-    /// Writes the table as an array of objects with the column names as keys.
-    pub fn write_json(&self, to: impl Write) -> io::Result<()> {
-        DataWriter::json(self.columns.clone(), to)?.write_all(&self.rows)
+    /// Writes the table.
+    pub(crate) fn write(&self, format: DataFormat, to: impl Write) -> io::Result<()> {
+        self.writer(format, to)?.write_all(&self.rows)
+    }
+
+    /// Begins a table with these columns, for rows that come from elsewhere.
+    pub(crate) fn writer<'a>(&self, format: DataFormat, to: impl Write + 'a) -> io::Result<DataWriter<'a>> {
+        let DataFormat::Csv { all_columns } = format else { return DataWriter::json(self.names(), to) };
+        let kept = self.columns.iter().map(|column| column.has_value && (column.is_main || all_columns));
+        DataWriter::csv(&self.names(), kept.collect(), to)
+    }
+
+    fn names(&self) -> Vec<String> {
+        self.columns.iter().map(|column| column.name.clone()).collect()
+    }
+}
+
+impl Serialize for DataTable {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let columns = &self.names();
+        serializer.collect_seq(self.rows.iter().map(|cells| Row { columns, cells }))
     }
 }
 
 /// Writes a table row by row, so that it need not fit into memory.
-pub struct DataWriter<'a>(DataFormat<'a>);
+pub(crate) struct DataWriter<'a>(Encoder<'a>);
 
-enum DataFormat<'a> {
+enum Encoder<'a> {
     Csv { kept: Vec<bool>, to: Box<csv::Writer<Box<dyn Write + 'a>>> },
     Json { columns: Vec<String>, has_rows: bool, to: Box<dyn Write + 'a> },
 }
 
 impl<'a> DataWriter<'a> {
     /// Begins a CSV table. `kept` says for each column whether it is written.
-    pub fn csv(columns: &[String], kept: Vec<bool>, to: impl Write + 'a) -> io::Result<DataWriter<'a>> {
+    fn csv(columns: &[String], kept: Vec<bool>, to: impl Write + 'a) -> io::Result<DataWriter<'a>> {
         let to: Box<dyn Write> = Box::new(to);
-        let mut writer = DataWriter(DataFormat::Csv { kept, to: Box::new(csv::Writer::from_writer(to)) });
+        let mut writer = DataWriter(Encoder::Csv { kept, to: Box::new(csv::Writer::from_writer(to)) });
         writer.add(&columns.iter().map(|name| column_name(name)).collect::<Vec<_>>())?;
         Ok(writer)
     }
 
     /// Begins a JSON array of objects.
-    pub fn json(columns: Vec<String>, mut to: impl Write + 'a) -> io::Result<DataWriter<'a>> {
+    fn json(columns: Vec<String>, mut to: impl Write + 'a) -> io::Result<DataWriter<'a>> {
         write!(to, "[")?;
-        Ok(DataWriter(DataFormat::Json { columns, has_rows: false, to: Box::new(to) }))
+        Ok(DataWriter(Encoder::Json { columns, has_rows: false, to: Box::new(to) }))
     }
 
     /// Writes a row.
-    pub fn add(&mut self, cells: &[String]) -> io::Result<()> {
+    pub(crate) fn add(&mut self, cells: &[String]) -> io::Result<()> {
         match &mut self.0 {
-            DataFormat::Csv { kept, to } => {
+            Encoder::Csv { kept, to } => {
                 let cells = cells.iter().zip(kept.iter()).filter(|(_, is_kept)| **is_kept);
                 Ok(to.write_record(cells.map(|(cell, _)| escape_formula(cell)))?)
             }
-            DataFormat::Json { columns, has_rows, to } => {
+            Encoder::Json { columns, has_rows, to } => {
                 let row = serde_json::to_string_pretty(&Row { columns, cells })?;
                 let separator = if std::mem::replace(has_rows, true) { "," } else { "" };
                 write!(to, "{separator}\n  {}", row.replace('\n', "\n  "))
@@ -70,10 +113,10 @@ impl<'a> DataWriter<'a> {
     }
 
     /// Ends the table.
-    pub fn finish(self) -> io::Result<()> {
+    pub(crate) fn finish(self) -> io::Result<()> {
         match self.0 {
-            DataFormat::Csv { mut to, .. } => to.flush(),
-            DataFormat::Json { has_rows, mut to, .. } => {
+            Encoder::Csv { mut to, .. } => to.flush(),
+            Encoder::Json { has_rows, mut to, .. } => {
                 writeln!(to, "{}]", if has_rows { "\n" } else { "" })?;
                 to.flush()
             }
@@ -81,14 +124,17 @@ impl<'a> DataWriter<'a> {
     }
 
     /// Writes these rows and ends the table.
-    pub fn write_all(mut self, rows: impl IntoIterator<Item = impl AsRef<[String]>>) -> io::Result<()> {
+    pub(crate) fn write_all(
+        mut self,
+        rows: impl IntoIterator<Item = impl AsRef<[String]>>,
+    ) -> io::Result<()> {
         rows.into_iter().try_for_each(|row| self.add(row.as_ref()))?;
         self.finish()
     }
 }
 
 /// A name that Python, R and SQL accept without quotes.
-pub fn column_name(text: &str) -> String {
+pub(crate) fn column_name(text: &str) -> String {
     text.replace(|c: char| !c.is_alphanumeric(), "_")
 }
 
@@ -136,7 +182,10 @@ impl Serialize for Cell<'_> {
 }
 
 /// Writes a number with the digits of [`precise_number`], or null. For `#[serde(serialize_with)]`.
-pub fn serialize_precisely<S: Serializer>(value: &Option<f64>, serializer: S) -> Result<S::Ok, S::Error> {
+pub(crate) fn serialize_precisely<S: Serializer>(
+    value: &Option<f64>,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
     Cell { column: "", text: &value.map(precise_number).unwrap_or_default() }.serialize(serializer)
 }
 

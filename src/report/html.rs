@@ -10,7 +10,7 @@ use super::text::words;
 use super::{Block, Report, ReportTable, json};
 
 /// Formats a report as HTML.
-pub fn to_html(report: &Report) -> String {
+pub(super) fn to_html(report: &Report) -> String {
     let mut out = String::with_capacity(800_000);
     out.push_str("<!doctype html>\n<html lang=\"en\">\n");
     write_head(&mut out, report);
@@ -81,7 +81,7 @@ fn write_block(out: &mut String, block: &Block, number: usize) {
     match block {
         Block::Paragraph(text) => write_paragraph(out, "", text),
         Block::Note(text) => write_paragraph(out, "note", text),
-        Block::Code(code) => write_element(out, "pre", "", code),
+        Block::Code(code) | Block::Lines(code) => write_element(out, "pre", "", code),
         Block::Facts(facts) => {
             out.push_str("<dl class=\"facts\">\n");
             for (name, value) in facts {

@@ -2,7 +2,9 @@ use sha2::{Digest, Sha256};
 
 use super::assets::{self, SCRIPTS, STYLE};
 use super::chart::{AxisUnit, Chart, Curve, Drawing, NumberAxis, VerticalLine};
-use super::{Block, Report, ReportTable, Section, json, to_html, to_text};
+use super::html::to_html;
+use super::text::to_text;
+use super::{Block, Report, ReportTable, Section, json};
 
 /// The maximum size of a page in bytes.
 const LIMIT: usize = 1_500_000;

@@ -4,10 +4,10 @@ use super::text_chart::chart_text;
 use super::{Block, Report, ReportTable};
 
 /// The width of text output in characters.
-pub const WIDTH: usize = 80;
+pub(crate) const WIDTH: usize = 80;
 
 /// Formats the answer and the overview of a report, and with `all` also its details.
-pub fn to_text(report: &Report, all: bool) -> String {
+pub(crate) fn to_text(report: &Report, all: bool) -> String {
     let mut parts = vec![sentence_lines(&report.answer) + &sentence_lines(&report.setup)];
     parts.extend(report.overview.iter().map(block_text));
     for section in report.details.iter().filter(|_| all) {
@@ -28,6 +28,7 @@ fn block_text(block: &Block) -> String {
         Block::Paragraph(text) => wrapped(text),
         Block::Note(text) => sentence_lines(text),
         Block::Code(code) => code.lines().map(|line| format!("    {line}\n")).collect(),
+        Block::Lines(lines) => lines.lines().map(|line| format!("{line}\n")).collect(),
         Block::Facts(facts) => facts_text(facts),
         Block::Table(table) => table.to_text(),
         Block::Chart(chart) => chart_text(chart),
@@ -51,7 +52,7 @@ fn facts_text(facts: &[(String, String)]) -> String {
 
 impl ReportTable {
     /// The table with aligned columns.
-    pub fn to_text(&self) -> String {
+    pub(crate) fn to_text(&self) -> String {
         let height = self.columns.iter().map(|column| column.name.lines().count()).max().unwrap_or(0);
         let mut header: Vec<Vec<String>> = Vec::new();
         for from_below in (0..height).rev() {
@@ -66,6 +67,10 @@ impl ReportTable {
 
         let mut text = String::new();
         for line in lines() {
+            let (line, sentences) = match line.split_last() {
+                Some((last, others)) if self.ends_in_sentences && !last.is_empty() => (others, Some(last)),
+                _ => (&line[..], None),
+            };
             let mut aligned = String::new();
             for ((cell, column), width) in line.iter().zip(&self.columns).zip(&widths) {
                 aligned += &if column.is_numeric {
@@ -74,8 +79,10 @@ impl ReportTable {
                     format!("{cell:<width$}  ")
                 };
             }
-            text.push_str(aligned.trim_end());
-            text.push('\n');
+            match sentences {
+                Some(sentences) => push_wrapped(&mut text, &aligned, sentences),
+                None => text.extend([aligned.trim_end(), "\n"]),
+            }
         }
         text
     }
@@ -101,7 +108,7 @@ fn wrapped(text: &str) -> String {
 
 /// Adds a text in lines of at most 80 characters. The first one starts with `margin`, the others with as many
 /// spaces.
-pub fn push_wrapped(page: &mut String, margin: &str, text: &str) {
+pub(crate) fn push_wrapped(page: &mut String, margin: &str, text: &str) {
     let indent = margin.chars().count();
     let mut margin = margin.to_owned();
     for line in wrap_text(text, WIDTH - indent) {
@@ -113,7 +120,7 @@ pub fn push_wrapped(page: &mut String, margin: &str, text: &str) {
 }
 
 /// Breaks a text into lines of at most `width` characters. Longer words are split.
-pub fn wrap_text(text: &str, width: usize) -> Vec<String> {
+pub(crate) fn wrap_text(text: &str, width: usize) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for word in words(text).iter().flat_map(|word| split_word(word, width)) {
         match lines.last_mut() {

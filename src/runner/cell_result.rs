@@ -1,11 +1,12 @@
 //! Collects the finished runs of a cell. The result does not depend on the order in which they finished.
 
-use super::{Journal, Plan, PrecisionGoal, RunnerError};
+use super::{Journal, Plan, PrecisionGoal};
+use crate::error::Error;
 use crate::metrics::RunRecord;
 use crate::scenario::Scenario;
 
 /// A cell and its runs.
-pub struct CellResult {
+pub(crate) struct CellResult {
     /// The scenario of the cell.
     pub scenario: Scenario,
     /// The runs, in the order of their numbers, without their details.
@@ -17,14 +18,13 @@ pub struct CellResult {
 impl CellResult {
     /// Reads the runs of a cell: as many as the scenario asks for, then round after round until the precision goal is
     /// met. Further runs, which were simulated for other cells of the group, are ignored.
-    pub fn read(
+    pub(crate) fn read(
         plan: &Plan,
         cell: u32,
         precision: Option<&PrecisionGoal>,
         journal: &mut Journal,
-    ) -> Result<CellResult, RunnerError> {
-        let scenario = plan.scenario(cell).map_err(RunnerError::Invalid)?;
-        let kinds = plan.message_kinds(plan.group_of(cell));
+    ) -> Result<CellResult, Error> {
+        let scenario = plan.scenario(cell)?;
         let (mut records, mut wanted) = (Vec::new(), scenario.replications);
         loop {
             for run in records.len() as u32..wanted {
@@ -32,7 +32,7 @@ impl CellResult {
                 if !journal.contains(id) {
                     return Ok(CellResult { scenario, records, needs_more_runs: true });
                 }
-                let mut record = journal.record(id, kinds)?;
+                let mut record = journal.record(id, &scenario)?;
                 record.drop_details();
                 records.push(record);
             }

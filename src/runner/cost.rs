@@ -14,12 +14,13 @@ use crate::faults::FaultConfig;
 use crate::latencies::LatencyDistribution;
 use crate::metrics::RunRecord;
 use crate::scenario::{NetworkConfig, Scenario};
+use crate::units::numbers::format_bytes;
 use crate::units::time::Span;
 pub(super) use detector::DetectorCost;
 
 /// The estimated cost of the runs of a scenario.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct RunCost {
+pub(crate) struct RunCost {
     /// Messages of one run without packet loss and crashes.
     pub messages: f64,
     /// Events of one run without the fast path.
@@ -51,7 +52,7 @@ const MAX_EVENTS: f64 = 1e13;
 
 impl RunCost {
     /// Estimates the cost of one simulation.
-    pub fn of(simulation: &ScenarioRunner<'_>) -> RunCost {
+    pub(crate) fn of(simulation: &ScenarioRunner<'_>) -> RunCost {
         let scenario = simulation.scenario;
         let cluster = scenario.cluster();
         let topology = scenario.topology_model();
@@ -129,20 +130,20 @@ impl RunCost {
     }
 
     /// A rough estimate of the time that `replications` runs take on `threads` cores.
-    pub fn seconds(&self, replications: u32, threads: usize) -> f64 {
+    pub(crate) fn seconds(&self, replications: u32, threads: usize) -> f64 {
         let rounds = f64::from(replications.div_ceil(threads.max(1) as u32));
         let events = self.events * (1.0 - self.fast_path_saving) / EVENTS_PER_S;
         (events + self.payload_bytes / PAYLOAD_BYTES_PER_S + self.detector_seconds) * rounds
     }
 
     /// How many runs fit into `memory` bytes at once; at least one.
-    pub fn max_parallel_runs(&self, replications: u32, memory: f64) -> usize {
+    pub(crate) fn max_parallel_runs(&self, replications: u32, memory: f64) -> usize {
         let left = memory - self.kept_bytes * f64::from(replications);
         ((left / self.memory_bytes) as usize).max(1)
     }
 
     /// An error message if a run needs too many events.
-    pub fn too_many_events(&self) -> Option<String> {
+    pub(crate) fn too_many_events(&self) -> Option<String> {
         (self.events > MAX_EVENTS).then(|| {
             format!(
                 "one run would take about {:.1e} events, more than the limit of {MAX_EVENTS:.0e}; use fewer nodes, a \
@@ -153,7 +154,7 @@ impl RunCost {
     }
 
     /// An error message if `threads` runs at once, and the records of `kept` runs, need more than `memory` bytes.
-    pub fn too_much_memory(&self, kept: u32, threads: usize, memory: f64) -> Option<String> {
+    pub(crate) fn too_much_memory(&self, kept: u32, threads: usize, memory: f64) -> Option<String> {
         let needed = self.memory_bytes * threads as f64 + self.kept_bytes * f64::from(kept);
         (needed > memory).then(|| {
             format!(
@@ -253,20 +254,3 @@ const BYTES_PER_COUNT: f64 = 8.0;
 const COUNTS_BY_KIND: f64 = 4.0;
 /// Memory of a simulation without nodes.
 const FIXED_BYTES: f64 = 6e6;
-
-/// Formats a number of bytes with a unit: `2.5 GB`.
-pub fn format_bytes(bytes: f64) -> String {
-    let (mut amount, mut units) = (bytes, ["bytes", "KB", "MB", "GB", "TB", "PB"].iter());
-    let mut unit = units.next();
-    while amount >= 1000.0 {
-        let Some(larger) = units.next() else { break };
-        unit = Some(larger);
-        amount /= 1000.0;
-    }
-    let unit = unit.copied().unwrap_or_default();
-    if amount >= 100.0 || unit == "bytes" {
-        format!("{amount:.0} {unit}")
-    } else {
-        format!("{amount:.1} {unit}")
-    }
-}

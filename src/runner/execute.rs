@@ -2,18 +2,18 @@
 //! so the results do not depend on the number of threads.
 
 use std::collections::BTreeMap;
-use std::io;
 use std::panic::resume_unwind;
-use std::sync::atomic::Ordering;
 use std::sync::{Mutex, MutexGuard};
 
-use super::{CellResult, Journal, Plan, PrecisionGoal, RunnerError, Shard, WorkUnit, run_together};
-use crate::engine::simulation::RunControl;
-use crate::metrics::RunRecord;
+use super::{CellResult, Journal, Plan, PrecisionGoal, Shard, WorkUnit, run_together};
+use crate::detectors::AnyDetector;
+use crate::engine::control::RunControl;
+use crate::error::Error;
+use crate::metrics::{RunRecord, RunSink};
 use crate::scenario::Scenario;
 
 /// A plan, or one shard of it, ready to run.
-pub struct Runner<'a> {
+pub(crate) struct Runner<'a> {
     /// The plan.
     pub plan: &'a Plan,
     /// The shard to execute.
@@ -25,18 +25,8 @@ pub struct Runner<'a> {
     /// Whether to simulate the first run of all groups, then the second, and so on. So all cells have results if the
     /// execution is stopped early.
     pub by_run: bool,
-}
-
-/// Uses the details of each run, which are not kept in memory.
-pub trait RunSink: Send {
-    /// Adds a run. Runs arrive in order, while later ones are still being simulated.
-    fn add(&mut self, record: &RunRecord) -> io::Result<()>;
-}
-
-impl<S: RunSink> RunSink for Option<S> {
-    fn add(&mut self, record: &RunRecord) -> io::Result<()> {
-        self.as_mut().map_or(Ok(()), |sink| sink.add(record))
-    }
+    /// Replaces the detectors of the scenarios.
+    pub detector: Option<AnyDetector<'a>>,
 }
 
 /// What all threads share.
@@ -50,18 +40,23 @@ struct SharedState<'a, 's> {
     delivered: u32,
     /// Finished runs that the sinks have not received yet.
     early: BTreeMap<u32, RunRecord>,
-    error: Option<RunnerError>,
+    error: Option<Error>,
 }
 
 impl Runner<'_> {
+    /// Runs the whole plan on one thread.
+    pub(crate) fn new(plan: &Plan) -> Runner<'_> {
+        Runner { plan, shard: Shard::ALL, precision: None, threads: 1, by_run: false, detector: None }
+    }
+
     /// Simulates all runs that the journal lacks. Only plans with one cell can have sinks; the journal then contains the
     /// details, too.
-    pub fn run(
+    pub(crate) fn run(
         &self,
         journal: &mut Journal,
         control: &RunControl,
         sinks: &mut [&mut dyn RunSink],
-    ) -> Result<(), RunnerError> {
+    ) -> Result<(), Error> {
         let mut state = Mutex::new(self.state(journal, sinks));
         let mut groups: Vec<u32> = (0..self.plan.groups()).collect();
         loop {
@@ -80,7 +75,7 @@ impl Runner<'_> {
                 units.sort_by_key(|unit| unit.run);
             }
             let work = units.iter().map(|unit| self.work(unit.group)).sum();
-            control.planned_work.fetch_add(work, Ordering::Relaxed);
+            control.plan(work);
             (shared.units, groups) = (units.into_iter(), unfinished);
             on_threads(self.threads, || self.simulate_units(&state, control));
             let shared = state.get_mut().unwrap_or_else(|poisoned| poisoned.into_inner());
@@ -89,11 +84,11 @@ impl Runner<'_> {
     }
 
     /// Passes the finished runs to the sinks, without simulating any.
-    pub fn deliver_finished(
+    pub(crate) fn deliver_finished(
         &self,
         journal: &mut Journal,
         sinks: &mut [&mut dyn RunSink],
-    ) -> Result<(), RunnerError> {
+    ) -> Result<(), Error> {
         self.state(journal, sinks).deliver()
     }
 
@@ -108,7 +103,7 @@ impl Runner<'_> {
 
     /// The units of a group that are not finished. With a precision goal, this can be repeated: each round doubles the number
     /// of runs.
-    pub fn missing_units(&self, group: u32, journal: &mut Journal) -> Result<Vec<WorkUnit>, RunnerError> {
+    pub(crate) fn missing_units(&self, group: u32, journal: &mut Journal) -> Result<Vec<WorkUnit>, Error> {
         let plan = self.plan;
         let missing = |replications: u32, journal: &Journal| -> Vec<WorkUnit> {
             let units = (0..replications).map(|run| WorkUnit { group, run });
@@ -137,7 +132,7 @@ impl Runner<'_> {
     }
 
     /// Whether a cell of the group is not precise enough.
-    fn needs_more_runs(&self, group: u32, journal: &mut Journal) -> Result<bool, RunnerError> {
+    fn needs_more_runs(&self, group: u32, journal: &mut Journal) -> Result<bool, Error> {
         for cell in self.plan.cells_in_group(group) {
             if CellResult::read(self.plan, *cell, self.precision.as_ref(), journal)?.needs_more_runs {
                 return Ok(true);
@@ -163,7 +158,7 @@ impl Runner<'_> {
             if let Err(error) = simulated.and_then(|records| state.store(unit, records)) {
                 // Keep the first error; later ones follow from it.
                 state.error.get_or_insert(error);
-                control.stop.store(true, Ordering::Relaxed);
+                control.stop();
                 return;
             }
         }
@@ -174,25 +169,23 @@ impl Runner<'_> {
         unit: WorkUnit,
         current_group: &mut Option<(u32, Vec<Scenario>)>,
         control: &RunControl,
-    ) -> Result<Vec<RunRecord>, RunnerError> {
-        if control.stop.load(Ordering::Relaxed) {
-            return Err(RunnerError::Interrupted);
-        }
+    ) -> Result<Vec<RunRecord>, Error> {
         if current_group.as_ref().is_none_or(|(group, _)| *group != unit.group) {
             let cells = self.plan.cells_in_group(unit.group).iter();
             let read = cells.map(|cell| self.plan.scenario(*cell)).collect::<Result<_, _>>();
-            *current_group = Some((unit.group, read.map_err(RunnerError::Invalid)?));
+            *current_group = Some((unit.group, read?));
         }
         let scenarios: Vec<&Scenario> = current_group.iter().flat_map(|(_, scenarios)| scenarios).collect();
-        let control = RunControl { work: self.work(unit.group), ..control.clone() };
-        let records = run_together(&scenarios, self.plan.counts_by_second(), unit.run, &control);
-        records.ok_or(RunnerError::Interrupted)
+        let control = control.with_work(self.work(unit.group));
+        let records =
+            run_together(&scenarios, self.detector, self.plan.counts_by_second(), unit.run, &control);
+        records.ok_or_else(Error::interrupted)
     }
 }
 
 impl SharedState<'_, '_> {
     /// Stores the runs of a unit.
-    fn store(&mut self, unit: WorkUnit, records: Vec<RunRecord>) -> Result<(), RunnerError> {
+    fn store(&mut self, unit: WorkUnit, records: Vec<RunRecord>) -> Result<(), Error> {
         for (cell, mut record) in self.plan.cells_in_group(unit.group).iter().zip(records) {
             let id = self.plan.run_id(*cell, unit.run);
             if self.sinks.is_empty() {
@@ -210,12 +203,12 @@ impl SharedState<'_, '_> {
     }
 
     /// Passes all runs to the sinks that are next in order.
-    fn deliver(&mut self) -> Result<(), RunnerError> {
+    fn deliver(&mut self) -> Result<(), Error> {
         while !self.sinks.is_empty() {
             let id = self.plan.run_id(0, self.delivered);
             let mut record = match self.early.remove(&self.delivered) {
                 Some(record) => record,
-                None if self.journal.contains(id) => self.journal.record(id, self.plan.message_kinds(0))?,
+                None if self.journal.contains(id) => self.journal.record(id, &self.plan.scenario(0)?)?,
                 None => break,
             };
             self.sinks.iter_mut().try_for_each(|sink| sink.add(&record))?;
@@ -236,7 +229,7 @@ struct StopOnPanic<'a>(&'a RunControl);
 impl Drop for StopOnPanic<'_> {
     fn drop(&mut self) {
         if std::thread::panicking() {
-            self.0.stop.store(true, Ordering::Relaxed);
+            self.0.stop();
         }
     }
 }

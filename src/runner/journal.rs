@@ -1,6 +1,6 @@
 //! Stores the records of finished runs, so that no simulation has to be repeated.
 //!
-//! A journal starts with a line of text and the [`Experiment`]. Each finished run adds a block with a checksum. If a process
+//! A journal starts with a line of text and a [`JournalHeader`]. Each finished run adds a block with a checksum. If a process
 //! is killed while it writes a block, only this block is lost. Damaged blocks are never used.
 
 use std::collections::BTreeMap;
@@ -8,12 +8,14 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Cursor, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::{Experiment, RunnerError, Shard};
-use crate::config::printable;
-use crate::files;
+use super::{Shard, is_plausible};
+use crate::error::Error;
+use crate::files::{self, shown};
 use crate::metrics::RunRecord;
+use crate::scenario::Scenario;
 
 /// The version of the file format: blocks, header and records.
 const FORMAT: u32 = 4;
@@ -44,6 +46,8 @@ pub struct Journal {
     lost_bytes: u64,
     /// Whether this process writes the file.
     is_writer: bool,
+    /// Whether some runs come from another process, and so must be checked.
+    has_foreign_runs: bool,
 }
 
 /// An open file, or memory.
@@ -51,23 +55,35 @@ trait Storage: Read + Write + Seek + Send {}
 
 impl<T: Read + Write + Seek + Send> Storage for T {}
 
-/// The first block.
-#[derive(Serialize, Deserialize)]
-struct Header {
-    experiment: Experiment,
-    shard: Shard,
+/// Says what the runs of a journal belong to. It is in the first block, together with the shard.
+pub trait JournalHeader: Serialize + DeserializeOwned {
+    /// Describes the first difference from the header of another file, such as `--seed 1 there, 2 here`.
+    fn difference(&self, there: &Self) -> Option<String>;
 }
 
 impl Journal {
     /// A journal for results that are not kept.
-    pub fn in_memory() -> Journal {
+    pub(crate) fn in_memory() -> Journal {
         let (storage, runs) = (Box::new(Cursor::new(Vec::new())), BTreeMap::new());
-        Journal { storage, path: None, runs, end: 0, seed: 0, lost_bytes: 0, is_writer: true }
+        Journal {
+            storage,
+            path: None,
+            runs,
+            end: 0,
+            seed: 0,
+            lost_bytes: 0,
+            is_writer: true,
+            has_foreign_runs: false,
+        }
     }
 
     /// Creates a file, or continues it. Returns `None` if another process is writing it, and an error if it belongs to another
     /// experiment or shard.
-    pub fn open(path: &Path, experiment: &Experiment, shard: Shard) -> Result<Option<Journal>, RunnerError> {
+    pub(crate) fn open(
+        path: &Path,
+        experiment: &impl JournalHeader,
+        shard: Shard,
+    ) -> Result<Option<Journal>, Error> {
         let Some(mut file) = files::open_growing(path)? else { return Ok(None) };
         let failed = |error| files::file_error("write", path, &error);
         let (header, seed) = encode_header(experiment, shard)?;
@@ -83,15 +99,16 @@ impl Journal {
             return Ok(Some(journal));
         }
         let handle = file.try_clone().map_err(failed)?;
-        let (there, mut journal) = Journal::scan(file, path)?.ok_or_else(|| damaged_header(path))?;
-        let other = match experiment.difference(&there.experiment) {
+        let (there, shard_there, mut journal) =
+            Journal::scan(file, path)?.ok_or_else(|| damaged_header(path))?;
+        let other = match experiment.difference(&there) {
             Some(difference) => Some(format!("belongs to another experiment: {difference}")),
-            None if there.shard != shard => Some(format!("is part {}, not {shard}", there.shard)),
+            None if shard_there != shard => Some(format!("is part {shard_there}, not {shard}")),
             None => None,
         };
         if let Some(other) = other {
-            let text = format!("error: cannot resume {}, because it {other}", shown(path));
-            return Err(RunnerError::Invalid(text));
+            let text = format!("cannot resume {}, because it {other}", shown(path));
+            return Err(Error::invalid(text));
         }
         handle.set_len(journal.end).map_err(failed)?;
         journal.is_writer = true;
@@ -99,16 +116,15 @@ impl Journal {
     }
 
     /// Opens a file to read it. `None` if it has no runs yet, because a process was killed when it started.
-    pub fn read(path: &Path) -> Result<Option<(Experiment, Shard, Journal)>, RunnerError> {
+    pub fn read<H: JournalHeader>(path: &Path) -> Result<Option<(H, Shard, Journal)>, Error> {
         let file = File::open(path).map_err(|error| files::file_error("read", path, &error))?;
-        let scanned = Journal::scan(file, path)?;
-        Ok(scanned.map(|(Header { experiment, shard }, journal)| (experiment, shard, journal)))
+        Journal::scan(file, path)
     }
 
     /// Finds all undamaged runs in a file. `None` if the file ends before the header does.
-    fn scan(file: File, path: &Path) -> Result<Option<(Header, Journal)>, RunnerError> {
+    fn scan<H: JournalHeader>(file: File, path: &Path) -> Result<Option<(H, Shard, Journal)>, Error> {
         let failed = |error| files::file_error("read", path, &error);
-        let invalid = |reason: &str| RunnerError::Invalid(format!("error: {} {reason}", shown(path)));
+        let invalid = |reason: &str| Error::invalid(format!("{} {reason}", shown(path)));
         let length = file.metadata().map_err(failed)?.len();
         let mut reader = BufReader::with_capacity(1 << 16, &file);
         reader.rewind().map_err(failed)?;
@@ -127,7 +143,7 @@ impl Journal {
             let is_at_end = reader.fill_buf().map_err(failed)?.is_empty();
             return if is_at_end { Ok(None) } else { Err(damaged_header(path)) };
         };
-        let header: Header = postcard::from_bytes(&content).map_err(|_| damaged_header(path))?;
+        let (header, shard) = postcard::from_bytes(&content).map_err(|_| damaged_header(path))?;
         let mut end = line.len() as u64 + block_length(&content);
         let mut runs = BTreeMap::new();
         while let Some((content, _)) = read_block(&mut reader, seed).map_err(failed)? {
@@ -138,16 +154,18 @@ impl Journal {
         drop(reader);
         let (storage, path, lost_bytes) =
             (Box::new(file), Some(path.to_path_buf()), length.saturating_sub(end));
-        Ok(Some((header, Journal { storage, path, runs, end, seed, lost_bytes, is_writer: false })))
+        let journal =
+            Journal { storage, path, runs, end, seed, lost_bytes, is_writer: false, has_foreign_runs: true };
+        Ok(Some((header, shard, journal)))
     }
 
     /// Whether the runs are in a file.
-    pub fn is_on_disk(&self) -> bool {
+    pub(crate) fn is_on_disk(&self) -> bool {
         self.path.is_some()
     }
 
     /// The file; `None` for a journal in memory.
-    pub fn path(&self) -> Option<&Path> {
+    pub(crate) fn path(&self) -> Option<&Path> {
         self.path.as_deref()
     }
 
@@ -157,7 +175,7 @@ impl Journal {
     }
 
     /// Whether a run is finished.
-    pub fn contains(&self, id: RunId) -> bool {
+    pub(crate) fn contains(&self, id: RunId) -> bool {
         self.runs.contains_key(&id)
     }
 
@@ -167,13 +185,13 @@ impl Journal {
     }
 
     /// Adds a finished run.
-    pub fn add(&mut self, id: RunId, record: &RunRecord) -> Result<(), RunnerError> {
+    pub(crate) fn add(&mut self, id: RunId, record: &RunRecord) -> Result<(), Error> {
         let content =
             postcard::to_stdvec(&(id, record)).map_err(|error| io::Error::other(error.to_string()))?;
         self.add_content(id, &content)
     }
 
-    fn add_content(&mut self, id: RunId, content: &[u8]) -> Result<(), RunnerError> {
+    fn add_content(&mut self, id: RunId, content: &[u8]) -> Result<(), Error> {
         let block = encode_block(content, self.seed).0;
         let written =
             self.storage.seek(SeekFrom::Start(self.end)).and_then(|_| self.storage.write_all(&block));
@@ -183,16 +201,21 @@ impl Journal {
         Ok(())
     }
 
-    /// Reads the record of a run. `kinds` are the message kinds of its topology, which are not stored.
-    pub fn record(&mut self, id: RunId, kinds: &'static [&'static str]) -> Result<RunRecord, RunnerError> {
-        let content = self.content(id)?;
-        let (_, mut record): (RunId, RunRecord) =
-            postcard::from_bytes(&content).map_err(|_| self.error("read", &damaged()))?;
-        record.traffic.kinds = kinds;
-        Ok(record)
+    /// Reads the record of a run of this scenario.
+    pub(crate) fn record(&mut self, id: RunId, scenario: &Scenario) -> Result<RunRecord, Error> {
+        if let Ok((_, mut record)) = postcard::from_bytes::<(RunId, RunRecord)>(&self.content(id)?) {
+            record.traffic.kinds = scenario.topology.message_kinds();
+            if !self.has_foreign_runs || record.number == id.run && is_plausible(&record, scenario) {
+                return Ok(record);
+            }
+        }
+        let name = self.path().map_or("a part file".to_owned(), shown);
+        let reason =
+            format!("{name} is damaged: run {} of cell {} has impossible results", id.run, id.combination);
+        Err(Error::invalid(reason).with_help("delete it, and run the simulation again"))
     }
 
-    fn content(&mut self, id: RunId) -> Result<Vec<u8>, RunnerError> {
+    fn content(&mut self, id: RunId) -> Result<Vec<u8>, Error> {
         let position = self.runs.get(&id).copied().unwrap_or(self.end);
         let found = self.storage.seek(SeekFrom::Start(position));
         let block = found.and_then(|_| read_block(&mut self.storage, self.seed));
@@ -201,30 +224,31 @@ impl Journal {
     }
 
     /// Adds all runs of another file of the same experiment. Returns an error if a run has other results there.
-    pub fn import(&mut self, other: &mut Journal) -> Result<(), RunnerError> {
+    pub(crate) fn import(&mut self, other: &mut Journal) -> Result<(), Error> {
+        self.has_foreign_runs = true;
         for id in other.runs().collect::<Vec<_>>() {
             let content = other.content(id)?;
             if !self.contains(id) {
                 self.add_content(id, &content)?;
             } else if self.content(id)? != content {
                 let text = format!(
-                    "error: {} has other results than another file for run {} of cell {}",
+                    "{} has other results than another file for run {} of cell {}",
                     other.path.as_deref().map(shown).unwrap_or_default(),
                     id.run,
                     id.combination
                 );
-                return Err(RunnerError::Invalid(text));
+                return Err(Error::invalid(text));
             }
         }
         Ok(())
     }
 
     /// Writes a file with all runs in order, so that it does not depend on which run finished first.
-    pub fn write_in_order(
+    pub(crate) fn write_in_order(
         &mut self,
-        experiment: &Experiment,
+        experiment: &impl JournalHeader,
         to: &mut impl Write,
-    ) -> Result<(), RunnerError> {
+    ) -> Result<(), Error> {
         let (header, seed) = encode_header(experiment, Shard::ALL)?;
         to.write_all(&header)?;
         for id in self.runs().collect::<Vec<_>>() {
@@ -233,9 +257,11 @@ impl Journal {
         Ok(to.flush()?)
     }
 
-    /// Deletes the file.
-    pub fn delete(mut self) {
-        self.runs.clear();
+    /// Deletes the file. Its runs can still be read.
+    pub(crate) fn delete(&mut self) {
+        if let Some(path) = self.path.take() {
+            files::delete(&path);
+        }
     }
 
     fn error(&self, action: &str, error: &io::Error) -> io::Error {
@@ -253,17 +279,13 @@ impl Drop for Journal {
 }
 
 /// Without a valid header, no run can be checked.
-fn damaged_header(path: &Path) -> RunnerError {
+fn damaged_header(path: &Path) -> Error {
     let reason = "has a damaged header, so nothing in it can be used; delete it and start again";
-    RunnerError::Invalid(format!("error: {} {reason}", shown(path)))
+    Error::invalid(format!("{} {reason}", shown(path)))
 }
 
 fn damaged() -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, "the checksum does not match; the file is damaged")
-}
-
-fn shown(path: &Path) -> String {
-    printable(&path.to_string_lossy())
 }
 
 fn first_line() -> String {
@@ -271,8 +293,8 @@ fn first_line() -> String {
 }
 
 /// The first line and the header, and the checksum of the header.
-fn encode_header(experiment: &Experiment, shard: Shard) -> Result<(Vec<u8>, u32), RunnerError> {
-    let header = Header { experiment: experiment.clone(), shard };
+fn encode_header(experiment: &impl JournalHeader, shard: Shard) -> Result<(Vec<u8>, u32), Error> {
+    let header = (experiment, shard);
     let content = postcard::to_stdvec(&header).map_err(|error| io::Error::other(error.to_string()))?;
     let (block, checksum) = encode_block(&content, 0);
     Ok(([first_line().as_bytes(), &block].concat(), checksum))

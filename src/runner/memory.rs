@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 /// The memory in bytes that this process can still use. A container, a batch system or `ulimit -v` can limit it.
-pub fn available_memory() -> f64 {
+pub(crate) fn available_memory() -> f64 {
     available_memory_in(Path::new("/"))
 }
 

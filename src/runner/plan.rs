@@ -10,11 +10,12 @@ use super::execute::{lock, on_threads};
 use super::{MAX_TOGETHER, RunCost, RunId, ScenarioRunner, Shard};
 use crate::config::{Document, InputFile, InputFiles};
 use crate::engine::digest::Digest;
+use crate::error::Error;
 use crate::scenario::Scenario;
 use crate::sweep::{Sweep, SweepAxis};
 
 /// What to simulate: the cells of an experiment. Each cell is a scenario with its runs.
-pub struct Plan {
+pub(crate) struct Plan {
     source: CellSource,
     cells: Vec<PlannedCell>,
     groups: Vec<TrafficGroup>,
@@ -37,7 +38,7 @@ enum CellSource {
 
 /// One run of one group. It gives a run for each cell of the group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct WorkUnit {
+pub(crate) struct WorkUnit {
     /// The number of the group, from 0.
     pub group: u32,
     /// The number of the run, from 0.
@@ -58,7 +59,6 @@ struct TrafficGroup {
     /// The range of its cells in [`Plan::grouped_cells`].
     cells: Range<usize>,
     replications: u32,
-    message_kinds: &'static [&'static str],
     cost: RunCost,
 }
 
@@ -67,7 +67,6 @@ struct CellSummary {
     combination: u32,
     traffic: TrafficKey,
     replications: u32,
-    message_kinds: &'static [&'static str],
     cost: (RunCost, DetectorCost),
     files: Vec<InputFile>,
 }
@@ -86,7 +85,7 @@ const CELLS_PER_STEP: u64 = 64;
 
 impl Plan {
     /// Plans a list of scenarios. `by_second` says whether to count messages for each second.
-    pub fn of_scenarios(scenarios: Vec<Scenario>, by_second: bool) -> Plan {
+    pub(crate) fn of_scenarios(scenarios: Vec<Scenario>, by_second: bool) -> Plan {
         let may_share = scenarios.len() > 1;
         let cells = (0..).zip(&scenarios);
         let cells = cells.map(|(number, scenario)| CellSummary::of(number, scenario, may_share, by_second));
@@ -95,14 +94,14 @@ impl Plan {
     }
 
     /// Plans a sweep over `base`. Reads all cells, so that an error in any of them is reported before the first run.
-    pub fn of_sweep(base: Document, input_files: InputFiles, sweep: Sweep) -> Result<Plan, String> {
+    pub(crate) fn of_sweep(base: Document, input_files: InputFiles, sweep: Sweep) -> Result<Plan, Error> {
         let cells = read_all_cells(&base, &input_files, &sweep)?;
         sweep.cells(&base, &input_files).check_filters(!cells.is_empty())?;
         Ok(Plan::group_by_traffic(CellSource::Sweep { base, input_files, sweep }, cells))
     }
 
     /// Plans one of several scenarios that become known one after the other. `number` keeps their runs apart.
-    pub fn of_step(number: u32, scenario: Scenario) -> Plan {
+    pub(crate) fn of_step(number: u32, scenario: Scenario) -> Plan {
         let cell = CellSummary::of(number, &scenario, false, false);
         Plan::group_by_traffic(CellSource::Scenarios(vec![scenario]), vec![cell])
     }
@@ -126,7 +125,6 @@ impl Plan {
             planned_groups.push(TrafficGroup {
                 cells: grouped_cells.len()..grouped_cells.len() + group.len(),
                 replications: first.replications,
-                message_kinds: first.message_kinds,
                 cost: RunCost::combined(costs),
             });
             grouped_cells.extend(group);
@@ -142,17 +140,17 @@ impl Plan {
     }
 
     /// The number of cells.
-    pub fn cells(&self) -> u32 {
+    pub(crate) fn cells(&self) -> u32 {
         self.cells.len() as u32
     }
 
     /// The number of groups.
-    pub fn groups(&self) -> u32 {
+    pub(crate) fn groups(&self) -> u32 {
         self.groups.len() as u32
     }
 
     /// The axes of a sweep, in the order of their columns.
-    pub fn axes(&self) -> &[SweepAxis] {
+    pub(crate) fn axes(&self) -> &[SweepAxis] {
         match &self.source {
             CellSource::Scenarios(_) => &[],
             CellSource::Sweep { sweep, .. } => sweep.axes(),
@@ -160,7 +158,7 @@ impl Plan {
     }
 
     /// The keys that a sweep varies, in the order of their columns.
-    pub fn columns(&self) -> Vec<String> {
+    pub(crate) fn columns(&self) -> Vec<String> {
         match &self.source {
             CellSource::Scenarios(_) => Vec::new(),
             CellSource::Sweep { sweep, .. } => sweep.columns(),
@@ -168,7 +166,7 @@ impl Plan {
     }
 
     /// The values of a cell in these columns.
-    pub fn labels(&self, cell: u32) -> Vec<String> {
+    pub(crate) fn labels(&self, cell: u32) -> Vec<String> {
         match &self.source {
             CellSource::Scenarios(_) => Vec::new(),
             CellSource::Sweep { sweep, .. } => sweep.labels(self.combination_of(cell).into()),
@@ -176,7 +174,7 @@ impl Plan {
     }
 
     /// The scenario of a cell.
-    pub fn scenario(&self, cell: u32) -> Result<Scenario, String> {
+    pub(crate) fn scenario(&self, cell: u32) -> Result<Scenario, Error> {
         match &self.source {
             CellSource::Scenarios(scenarios) => Ok(scenarios[cell as usize].clone()),
             CellSource::Sweep { base, input_files, sweep } => {
@@ -187,60 +185,43 @@ impl Plan {
     }
 
     /// The position of a cell in the product of all axes.
-    pub fn combination_of(&self, cell: u32) -> u32 {
+    pub(crate) fn combination_of(&self, cell: u32) -> u32 {
         self.cells[cell as usize].combination
     }
 
     /// Identifies a run of a cell.
-    pub fn run_id(&self, cell: u32, run: u32) -> RunId {
+    pub(crate) fn run_id(&self, cell: u32, run: u32) -> RunId {
         RunId { combination: self.combination_of(cell), run }
     }
 
     /// The cells of a group, in order.
-    pub fn cells_in_group(&self, group: u32) -> &[u32] {
+    pub(crate) fn cells_in_group(&self, group: u32) -> &[u32] {
         &self.grouped_cells[self.groups[group as usize].cells.clone()]
     }
 
     /// The group of a cell.
-    pub fn group_of(&self, cell: u32) -> u32 {
+    pub(crate) fn group_of(&self, cell: u32) -> u32 {
         self.cells[cell as usize].group
     }
 
     /// The number of runs of each cell of a group.
-    pub fn replications(&self, group: u32) -> u32 {
+    pub(crate) fn replications(&self, group: u32) -> u32 {
         self.groups[group as usize].replications
     }
 
-    /// The kinds of messages in a group.
-    pub fn message_kinds(&self, group: u32) -> &'static [&'static str] {
-        self.groups[group as usize].message_kinds
-    }
-
     /// The estimated cost of one run of a group.
-    pub fn cost(&self, group: u32) -> &RunCost {
+    pub(crate) fn cost(&self, group: u32) -> &RunCost {
         &self.groups[group as usize].cost
     }
 
-    /// The group whose runs need the most memory.
-    pub fn largest_group(&self) -> Option<u32> {
-        let memory = |group: &u32| self.cost(*group).memory_bytes;
-        (0..self.groups()).max_by(|one, other| memory(one).total_cmp(&memory(other)))
-    }
-
     /// Whether to count messages for each second.
-    pub fn counts_by_second(&self) -> bool {
+    pub(crate) fn counts_by_second(&self) -> bool {
         self.by_second
-    }
-
-    /// The work units of all groups, in order, without the runs that a precision goal adds.
-    pub fn units(&self) -> impl Iterator<Item = WorkUnit> + '_ {
-        (0..self.groups())
-            .flat_map(|group| (0..self.replications(group)).map(move |run| WorkUnit { group, run }))
     }
 
     /// The shard, out of `count`, that executes a unit. With `keep_groups_together` all runs of a group are in one
     /// shard, because their number depends on their results.
-    pub fn shard_of(&self, unit: WorkUnit, count: u32, keep_groups_together: bool) -> Shard {
+    pub(crate) fn shard_of(&self, unit: WorkUnit, count: u32, keep_groups_together: bool) -> Shard {
         let WorkUnit { group, run } = unit;
         let index = match keep_groups_together {
             true => u64::from(group),
@@ -250,7 +231,7 @@ impl Plan {
     }
 
     /// The input files of all scenarios, without duplicates.
-    pub fn files(&self) -> &[InputFile] {
+    pub(crate) fn files(&self) -> &[InputFile] {
         &self.files
     }
 }
@@ -263,7 +244,6 @@ impl CellSummary {
             combination,
             traffic: traffic.map_or(TrafficKey::Unique(combination), shared),
             replications: scenario.replications,
-            message_kinds: scenario.topology.message_kinds(),
             cost: RunCost::with_detector_cost(&ScenarioRunner { scenario, by_second }),
             files: scenario.files.clone(),
         }
@@ -276,7 +256,7 @@ fn read_cell(
     input_files: &InputFiles,
     sweep: &Sweep,
     combination: u64,
-) -> Result<Option<CellSummary>, String> {
+) -> Result<Option<CellSummary>, Error> {
     // If every axis changes the traffic, no two cells share it.
     let may_share = sweep.axes().iter().any(SweepAxis::changes_detection_only);
     let scenario = sweep.scenario(base, input_files, combination)?;
@@ -288,7 +268,7 @@ fn read_all_cells(
     base: &Document,
     input_files: &InputFiles,
     sweep: &Sweep,
-) -> Result<Vec<CellSummary>, String> {
+) -> Result<Vec<CellSummary>, Error> {
     let (next, failed) = (AtomicU64::new(0), AtomicBool::new(false));
     let steps = Mutex::new(BTreeMap::new());
     on_threads(std::thread::available_parallelism().map_or(1, usize::from), || {
@@ -300,7 +280,7 @@ fn read_all_cells(
             let combinations = first..(first + CELLS_PER_STEP).min(sweep.combinations());
             let cells =
                 combinations.filter_map(|position| read_cell(base, input_files, sweep, position).transpose());
-            let cells: Result<Vec<CellSummary>, String> = cells.collect();
+            let cells: Result<Vec<CellSummary>, Error> = cells.collect();
             failed.fetch_or(cells.is_err(), Ordering::Relaxed);
             lock(&steps).insert(first, cells);
         }

@@ -2,10 +2,10 @@
 
 use std::fmt;
 
-use crate::config::closest_match;
+use crate::config::{closest_match, written_as_text};
 use crate::metrics::{Estimates, Metric, RunRecord};
 
-/// How precise the results of each cell must be.
+/// How precise the results of each cell must be. It is parsed from a text such as `5%` or `5%, at most 200 runs`.
 ///
 /// Runs are added in rounds, and each round doubles their number. Whether a cell needs another round depends only on its
 /// own results.
@@ -25,7 +25,7 @@ impl PrecisionGoal {
     const DEFAULT_MAX_RUNS: u32 = 1000;
 
     /// Reads `5%`, `5% of wrong_opinions_per_pair_day` or `5%, at most 200 runs`.
-    pub fn read(text: &str) -> Result<PrecisionGoal, String> {
+    fn read(text: &str) -> Result<PrecisionGoal, String> {
         let wrong = || {
             format!(
                 "`{text}` is not a precision; write 5%, 5% of wrong_opinions_per_pair_day, or 5%, at most 200 runs"
@@ -56,7 +56,7 @@ impl PrecisionGoal {
 
     /// Whether these runs are precise enough. An estimate of zero or infinity always is: no number of runs makes its
     /// interval relatively small.
-    pub fn is_met(&self, records: &[RunRecord]) -> bool {
+    pub(crate) fn is_met(&self, records: &[RunRecord]) -> bool {
         let crashes = records.iter().any(|record| !record.outcome.crashes.is_empty());
         let default = if crashes { Metric::DetectedMean } else { Metric::WrongOpinions };
 
@@ -86,6 +86,8 @@ impl fmt::Debug for PrecisionGoal {
         fmt::Display::fmt(self, f)
     }
 }
+
+written_as_text!(PrecisionGoal);
 
 impl fmt::Display for PrecisionGoal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -2,10 +2,11 @@
 
 use crate::detectors::AnyDetector;
 use crate::engine::cluster::NodeId;
+use crate::engine::control::RunControl;
 use crate::engine::event_log::EventFilter;
 use crate::engine::monitoring::{MonitoringPolicy, VerdictPolicy};
 use crate::engine::rng::RandomStreams;
-use crate::engine::simulation::{EngineOutput, Footprint, Run, RunControl, footprint, simulate};
+use crate::engine::simulation::{EngineOutput, Footprint, Run, footprint, simulate};
 use crate::engine::traits::Topology;
 use crate::faults::plan_all;
 use crate::logs::ReplayKind;
@@ -26,7 +27,7 @@ pub struct ScenarioRunner<'a> {
 impl ScenarioRunner<'_> {
     /// Simulates one run; `None` if it was stopped.
     pub fn run(&self, run: u32, control: &RunControl) -> Option<RunRecord> {
-        run_together(&[self.scenario], self.by_second, run, control)?.pop()
+        run_together(&[self.scenario], None, self.by_second, run, control)?.pop()
     }
 
     /// Simulates one run and logs the events that `event_filter` selects.
@@ -40,18 +41,6 @@ impl ScenarioRunner<'_> {
         self.simulate_with(&detectors, run, event_filter, control)?.pop()
     }
 
-    /// Like [`run`](Self::run), but with another detector than that of the scenario.
-    pub fn run_with_detector(
-        &self,
-        detector: AnyDetector<'_>,
-        run: u32,
-        control: &RunControl,
-    ) -> Option<RunRecord> {
-        let detectors = [monitoring_policy(self.scenario, detector)];
-        let result = self.simulate_with(&detectors, run, None, control)?.pop()?;
-        Some(to_record(self.scenario, run, result))
-    }
-
     /// Simulates a run, and returns the result of each detector.
     fn simulate_with(
         &self,
@@ -60,6 +49,9 @@ impl ScenarioRunner<'_> {
         event_filter: Option<EventFilter>,
         control: &RunControl,
     ) -> Option<Vec<EngineOutput>> {
+        if control.must_stop() {
+            return None;
+        }
         let scenario = self.scenario;
         let cluster = scenario.cluster();
         let random_streams = RandomStreams::new(scenario.seed, u64::from(run));
@@ -78,27 +70,28 @@ impl ScenarioRunner<'_> {
     }
 
     /// The number of observers whose opinion of a member counts; `None` if these are its current observers.
-    pub fn observers(&self) -> Option<f64> {
+    pub(crate) fn observers(&self) -> Option<f64> {
         let cluster = self.scenario.cluster();
         let observers = self.scenario.topology_properties().counted_observers(cluster, NodeId(0))?;
         Some(observers.iter().map(|range| range.len() as f64).sum())
     }
 
     /// The memory that one node, pair, event and so on needs.
-    pub fn footprint(&self) -> Footprint {
+    pub(crate) fn footprint(&self) -> Footprint {
         self.scenario.topology.visit(MeasureFootprint(self.scenario.detector.kind.detector()))
     }
 }
 
 /// The maximum number of scenarios for [`run_together`]. More would save little time and need more memory, because all
 /// detectors keep their state at once.
-pub const MAX_TOGETHER: usize = 64;
+pub(crate) const MAX_TOGETHER: usize = 64;
 
 /// Simulates one run of scenarios that [share their traffic](Scenario::shares_traffic_with) in one
 /// simulation. Returns one record for each scenario, the same as if it ran alone; `None` if it was stopped. `by_second`
-/// says whether to count messages for each second.
+/// says whether to count messages for each second, and `detector` replaces those of the scenarios.
 pub fn run_together(
     scenarios: &[&Scenario],
+    detector: Option<AnyDetector<'_>>,
     by_second: bool,
     run: u32,
     control: &RunControl,
@@ -106,7 +99,7 @@ pub fn run_together(
     let runner = ScenarioRunner { scenario: scenarios.first()?, by_second };
     let detectors: Vec<_> = scenarios
         .iter()
-        .map(|scenario| monitoring_policy(scenario, scenario.detector.kind.detector()))
+        .map(|scenario| monitoring_policy(scenario, detector.unwrap_or(scenario.detector.kind.detector())))
         .collect();
     let results = runner.simulate_with(&detectors, run, None, control)?;
     let records = scenarios.iter().zip(results);

@@ -1,10 +1,11 @@
 //! Shards: the parts of a sweep that separate processes execute.
 
 use std::fmt;
-use std::str::FromStr;
+
+use crate::config::written_as_text;
 
 /// One of several equal parts of a sweep.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Shard {
     /// The number of this shard, from 1.
     pub number: u32,
@@ -17,7 +18,7 @@ const MAX_SHARDS: u32 = 100_000;
 
 impl Shard {
     /// The only shard of an undivided sweep.
-    pub const ALL: Shard = Shard { number: 1, count: 1 };
+    pub(crate) const ALL: Shard = Shard { number: 1, count: 1 };
 }
 
 impl fmt::Display for Shard {
@@ -26,10 +27,10 @@ impl fmt::Display for Shard {
     }
 }
 
-impl FromStr for Shard {
-    type Err = String;
+written_as_text!(Shard);
 
-    fn from_str(text: &str) -> Result<Shard, String> {
+impl Shard {
+    fn read(text: &str) -> Result<Shard, String> {
         let numbers = text.split_once('/').map(|(number, count)| (parse_digits(number), parse_digits(count)));
         let Some((Some(number), Some(count))) = numbers else {
             return Err("write a shard as number/count, for example 3/16".to_owned());
@@ -89,7 +90,7 @@ mod tests {
             ("17/16", "there are only 16 shards: the last is 16/16"),
             ("1/100001", "100001 shards are too many; the maximum is 100000"),
         ] {
-            assert_eq!(text.parse::<Shard>(), Err(reason.to_owned()), "{text}");
+            assert_eq!(Shard::read(text), Err(reason.to_owned()), "{text}");
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Built-in scenarios, sweeps and conditions. They are part of the program, so they can be run from any folder.
 
-use crate::config::InputFiles;
+use crate::config::{InputFile, InputFiles};
 
 /// A built-in scenario, sweep or conditions file.
 pub struct BuiltIn {
@@ -15,7 +15,7 @@ pub struct BuiltIn {
 macro_rules! built_in {
     ($(#[$meta:meta])* $list:ident: $($name:literal $(with $($file:literal)+)?,)+) => {
         $(#[$meta])*
-        pub const $list: &[BuiltIn] = &[$(BuiltIn {
+        pub(crate) const $list: &[BuiltIn] = &[$(BuiltIn {
             name: $name,
             text: include_str!(concat!("../../scenarios/", $name, ".toml")),
             files: &[$($(($file, include_str!(concat!("../../scenarios/", $file))),)+)?],
@@ -159,7 +159,7 @@ built_in! {
 
 impl BuiltIn {
     /// The name without the folder.
-    pub fn stem(&self) -> &'static str {
+    pub(crate) fn stem(&self) -> &'static str {
         self.name.rsplit_once('/').map_or(self.name, |(_, stem)| stem)
     }
 
@@ -168,9 +168,14 @@ impl BuiltIn {
         self.name == name || self.stem() == name
     }
 
-    /// Where to find its files, and those that the command line adds.
+    /// The files that it names.
+    pub(crate) fn files(&self) -> Vec<InputFile> {
+        self.files.iter().map(|(name, text)| InputFile::new(name, text)).collect()
+    }
+
+    /// Where to find its files.
     pub fn input_files(&self) -> InputFiles {
-        InputFiles::built_in(self.files)
+        InputFiles::from_files(self.files())
     }
 }
 
@@ -180,13 +185,13 @@ pub fn all_scenarios() -> impl Iterator<Item = &'static BuiltIn> {
 }
 
 /// The scenarios in a folder, in the order of their list.
-pub fn scenarios_in(folder: &str) -> impl Iterator<Item = &'static BuiltIn> {
+pub(crate) fn scenarios_in(folder: &str) -> impl Iterator<Item = &'static BuiltIn> {
     let is_in = move |name: &str| name.rsplit_once('/').is_some_and(|(parent, _)| parent == folder);
     all_scenarios().filter(move |built_in| is_in(built_in.name))
 }
 
 /// The content of a file that a built-in scenario names.
-pub fn find_file(name: &str) -> Option<&'static str> {
+pub(crate) fn find_file(name: &str) -> Option<&'static str> {
     let mut files = all_scenarios().flat_map(|built_in| built_in.files);
     files.find(|(file, _)| *file == name).map(|(_, text)| *text)
 }
@@ -203,7 +208,7 @@ pub fn find_conditions(name: &str) -> Option<&'static BuiltIn> {
 }
 
 /// The short names of all scenarios and sweeps.
-pub fn all_names() -> impl Iterator<Item = &'static str> {
+pub(crate) fn all_names() -> impl Iterator<Item = &'static str> {
     EXAMPLES.iter().map(|built_in| built_in.name).chain(SYSTEMS.iter().chain(SWEEPS).map(BuiltIn::stem))
 }
 

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use crate::config::{Document, TableEntry, ValueKind};
+use crate::error::{Error, printable};
 
 /// The path and the value that give a scenario this number of nodes. Regions keep their proportions as closely as
 /// possible, and each has at least one node.
-pub fn cluster_size_setting(document: &Document, nodes: u32) -> Result<(&'static str, String), String> {
+pub(crate) fn cluster_size_setting(document: &Document, nodes: u32) -> Result<(&'static str, String), Error> {
     let regions = ["cluster", "regions"].map(str::to_owned);
     let counts = match document.root().get(&regions).map(|value| &value.kind) {
         Some(ValueKind::Table(regions)) => region_sizes(regions),
@@ -15,9 +16,9 @@ pub fn cluster_size_setting(document: &Document, nodes: u32) -> Result<(&'static
     let Some(counts) = counts else { return Ok(("cluster.nodes", nodes.to_string())) };
     if (nodes as usize) < counts.len() {
         let count = counts.len();
-        return Err(format!(
-            "each of the {count} regions needs at least one node\n  = use at least {count} nodes"
-        ));
+        let name = printable(&document.file().name);
+        let reason = format!("{name}: --nodes {nodes}: each of the {count} regions needs at least one node");
+        return Err(Error::invalid(reason).with_help(format!("use at least {count} nodes")));
     }
     let sizes: Vec<u64> = counts.iter().map(|(_, count)| *count).collect();
     let distributed = distribute(u64::from(nodes), &sizes);
@@ -98,8 +99,9 @@ mod tests {
         assert_eq!(set(regions, 100).as_deref(), Ok("cluster.regions={ \"eu\" = 75, \"us\" = 25 }"));
         assert_eq!(set(regions, 2).as_deref(), Ok("cluster.regions={ \"eu\" = 1, \"us\" = 1 }"));
         assert!(
-            set(regions, 1)
-                .is_err_and(|error| error.contains("each of the 2 regions needs at least one node"))
+            set(regions, 1).is_err_and(|error| error
+                .to_string()
+                .contains("each of the 2 regions needs at least one node"))
         );
     }
 }

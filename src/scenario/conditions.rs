@@ -3,16 +3,16 @@
 use super::built_in::{self, BuiltIn, CONDITIONS};
 use super::{DeliveryConfig, Description, Scenario};
 use crate::config::{
-    Document, FileLoader, FromValue, SourceLocation, Value, ValueKind, ValuePosition, ValueType, default,
-    optional, required,
+    Document, FileLoader, FromValue, Value, ValueKind, ValuePosition, ValueType, default, optional, required,
 };
 use crate::engine::traits::Latency;
+use crate::error::{Error, SourceLocation};
 use crate::faults::{FaultConfig, FaultReadContext};
 use crate::latencies::LatencyDistribution;
 
 crate::table! {
     /// How the network and the processes behave.
-    pub struct Conditions(context: FaultReadContext<'_>) {
+    pub(crate) struct Conditions(context: FaultReadContext<'_>) {
         /// A short name.
         pub name: String = required::<Description>("office") => name.0,
         /// The words with which results name the conditions, such as `"in a cloud zone"`.
@@ -35,7 +35,7 @@ crate::table! {
 
 crate::table! {
     /// A fault of conditions.
-    pub struct NamedFault(context: FaultReadContext<'_>) {
+    pub(crate) struct NamedFault(context: FaultReadContext<'_>) {
         /// What results call it, such as `"host updates"`.
         pub name: String = required::<Description>("host updates") => name.0,
         /// What happens.
@@ -77,37 +77,39 @@ impl Conditions {
 }
 
 /// Replaces the conditions of a scenario by built-in ones. Its `[network]` loses its own latency and packet loss.
-pub fn use_conditions(document: &mut Document, name: &str) -> Result<(), String> {
+pub(crate) fn use_conditions(document: &mut Document, name: &str) -> Result<(), Error> {
     replace_conditions(document, name, ValueKind::Text(name.to_owned()))
 }
 
 /// The same with the text of a conditions file.
-pub fn use_conditions_file(document: &mut Document, name: &str, text: &str) -> Result<(), String> {
+pub(crate) fn use_conditions_file(document: &mut Document, name: &str, text: &str) -> Result<(), Error> {
     replace_conditions(document, name, Document::parse(name, text)?.root().kind.clone())
 }
 
-fn replace_conditions(document: &mut Document, name: &str, kind: ValueKind) -> Result<(), String> {
+fn replace_conditions(document: &mut Document, name: &str, kind: ValueKind) -> Result<(), Error> {
     let origin = SourceLocation::Argument(format!("--in {name}").into());
     for path in ["network.latency", "network.loss", "network.bursts"] {
         document.remove(path);
     }
-    document.insert(&["conditions".to_owned()], Value { kind, origin: origin.clone() }, &origin)
+    document
+        .insert(&["conditions".to_owned()], Value { kind, origin: origin.clone() }, &origin)
+        .map_err(Error::invalid)
 }
 
 impl Scenario {
     /// The same cluster in built-in conditions.
-    pub fn in_conditions(&self, name: &str) -> Result<Scenario, String> {
+    pub(crate) fn in_conditions(&self, name: &str) -> Result<Scenario, Error> {
         self.changed(|document| use_conditions(document, name))
     }
 
     /// The faults that do not come from the conditions.
-    pub fn own_faults(&self) -> &[FaultConfig] {
+    pub(crate) fn own_faults(&self) -> &[FaultConfig] {
         let of_conditions = self.conditions.as_ref().map_or(0, |conditions| conditions.faults.len());
         &self.faults[..self.faults.len().saturating_sub(of_conditions)]
     }
 
     /// The words with which results name the conditions: `on a quiet network`.
-    pub fn conditions_text(&self) -> String {
+    pub(crate) fn conditions_text(&self) -> String {
         /// Without conditions, a network is quiet if nothing is lost and 999 of 1000 messages are faster than this.
         const QUIET_SECONDS: f64 = 0.05;
         let expected = self.conditions.as_ref().map(Conditions::delivery);

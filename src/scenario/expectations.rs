@@ -3,16 +3,16 @@
 use serde::Serialize;
 
 use crate::config::{
-    FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, closest_match, optional, printable,
-    required,
+    FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, closest_match, optional, required,
 };
+use crate::error::printable;
 use crate::metrics::Metric;
 use crate::units::time::Span;
 
 crate::table! {
     /// A goal: a metric must stay below or above a limit. The unfavourable end of its 95 % interval counts.
     #[derive(PartialEq)]
-    pub struct Expectation {
+    pub(crate) struct Expectation {
         /// The name of a column of summary.csv.
         pub metric: Metric = required("detection_s_p99"),
         /// The upper limit. A duration is converted to seconds.
@@ -27,7 +27,7 @@ crate::table! {
 /// A number, or a duration, which is converted to seconds.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 #[serde(untagged)]
-pub enum ExpectationLimit {
+pub(crate) enum ExpectationLimit {
     /// A duration.
     Duration(Span),
     /// A plain number.
@@ -36,7 +36,7 @@ pub enum ExpectationLimit {
 
 impl ExpectationLimit {
     /// The number to compare with.
-    pub fn as_number(self) -> f64 {
+    pub(crate) fn as_number(self) -> f64 {
         match self {
             ExpectationLimit::Duration(span) => span.seconds(),
             ExpectationLimit::Number(number) => number,

@@ -118,7 +118,8 @@ fn the_tables_of_the_manual_are_up_to_date() {
 /// Everything that follows from the declaration of a detector.
 mod a_new_key_needs_only_its_declaration {
     use super::{Anchors, rows};
-    use crate::config::{Diagnostics, Document, Table, default, read_table, required, schema};
+    use crate::config::{Document, Table, default, read_table, required, schema};
+    use crate::error::Diagnostics;
     use crate::units::time::Span;
 
     crate::table! {
@@ -135,7 +136,7 @@ mod a_new_key_needs_only_its_declaration {
         let document = Document::parse("a.toml", text)?;
         let diagnostics = Diagnostics::default();
         let read = read_table(document.root(), "detector", &diagnostics, |table| Example::read(table, &()));
-        read.filter(|_| diagnostics.count() == 0).ok_or_else(|| document.render(diagnostics))
+        read.filter(|_| diagnostics.count() == 0).ok_or_else(|| document.error(diagnostics).into())
     }
 
     #[test]

@@ -7,12 +7,13 @@ use serde::{Deserialize, Serialize};
 use super::regions::{NAME_PATTERN, is_name};
 use crate::config::{
     self, FromValue, Keyword, Table, TableDeclaration, TableReader, Value, ValuePosition, ValueType,
-    optional, printable, required,
+    optional, required,
 };
 use crate::engine::network::{LinkOverride, Network, Transport};
 use crate::engine::traits::Properties;
+use crate::error::printable;
 use crate::faults::{FaultReadContext, NodeSet};
-pub use delivery::DeliveryConfig;
+pub(crate) use delivery::DeliveryConfig;
 
 crate::table! {
     /// Latency, packet loss and transport. They apply to all links in both directions.
@@ -70,7 +71,7 @@ crate::table! {
 }
 
 /// What the tables of the network need to know about the scenario.
-pub struct NetworkReadContext<'a> {
+pub(crate) struct NetworkReadContext<'a> {
     /// The nodes, and the files that the scenario names.
     pub(super) nodes: &'a FaultReadContext<'a>,
     /// The kind and the properties of the topology, if it is valid.
@@ -152,7 +153,7 @@ impl NetworkConfig {
     }
 
     /// The network for the engine.
-    pub fn to_network(&self) -> Network<'_> {
+    pub(crate) fn to_network(&self) -> Network<'_> {
         let links = self.links.iter().map(|link| LinkOverride {
             from: link.from.ranges(),
             to: link.to.ranges(),
@@ -168,24 +169,24 @@ impl NetworkConfig {
     }
 
     /// The properties of all links or channels.
-    pub fn deliveries(&self) -> impl Iterator<Item = &DeliveryConfig> {
+    pub(crate) fn deliveries(&self) -> impl Iterator<Item = &DeliveryConfig> {
         let default = self.channels.is_empty().then_some(&self.default);
         let links = self.links.iter().map(|link| &link.delivery);
         default.into_iter().chain(links).chain(self.channels.iter().map(|channel| &channel.delivery))
     }
 
     /// Whether observers suspect a node as soon as the connection to it is closed.
-    pub fn suspects_on_close(&self) -> bool {
+    pub(crate) fn suspects_on_close(&self) -> bool {
         self.on_disconnect == Some(DisconnectPolicy::Suspect)
     }
 
     /// Whether a message can be lost.
-    pub fn can_lose_messages(&self) -> bool {
+    pub(crate) fn can_lose_messages(&self) -> bool {
         self.deliveries().any(DeliveryConfig::can_lose_messages)
     }
 
     /// The latency in words.
-    pub fn describe_latency(&self) -> String {
+    pub(crate) fn describe_latency(&self) -> String {
         if self.channels.is_empty() {
             let exceptions = if self.links.is_empty() { "" } else { "; some links have their own latency" };
             return format!("{}{exceptions}", self.default.latency);

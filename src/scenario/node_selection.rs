@@ -3,12 +3,13 @@
 use std::ops::Range;
 
 use super::Scenario;
-use crate::config::{Diagnostics, Document, FileLoader, read_table};
+use crate::config::{Document, FileLoader, read_table};
+use crate::error::{Diagnostics, Error};
 use crate::faults::{FaultReadContext, NodeSet};
 
 impl Scenario {
     /// The nodes that match selectors such as `n3,n0..n9,monitors`. `option` is the option that they were passed to.
-    pub fn select_nodes(&self, option: &str, selectors: &str) -> Result<Vec<Range<u32>>, String> {
+    pub(crate) fn select_nodes(&self, option: &str, selectors: &str) -> Result<Vec<Range<u32>>, Error> {
         let loader = FileLoader::from(std::path::Path::new(""));
         let regions = Some(&self.members.regions[..]);
         let (cluster, has_leader, duration) =
@@ -27,8 +28,11 @@ impl Scenario {
             match nodes {
                 Some(nodes) => ranges.extend(nodes.ranges()),
                 None => {
-                    let errors = document.render(diagnostics);
-                    return Err(errors.replace(&format!("{option} = "), &format!("{option} ")));
+                    let mut errors = diagnostics.into_sorted();
+                    for help in errors.iter_mut().filter_map(|error| error.help.as_mut()) {
+                        *help = help.replace(&format!("{option} = "), &format!("{option} "));
+                    }
+                    return Err(Error::in_document(option, errors));
                 }
             }
         }

@@ -14,15 +14,16 @@ use serde::{Deserialize, Serialize};
 use super::{Description, Scenario};
 use crate::config::formula::{Formula, FormulaValue, PathLookup};
 use crate::config::{
-    self, Diagnostics, Document, Keyword, SourceLocation, Table, TableReader, Value, ValueKind,
-    closest_match, optional, parse_path, printable, read_document, required,
+    self, Document, Keyword, Table, TableReader, Value, ValueKind, closest_match, optional, parse_path,
+    read_document, required,
 };
+use crate::error::{Diagnostics, Error, SourceLocation, printable};
 use crate::units::numbers::precise_number;
 use crate::units::time::Span;
 
 crate::table! {
     /// A setting of a real system.
-    pub struct Parameter {
+    pub(crate) struct Parameter {
         /// Its name in the documentation of the system.
         pub name: String = required::<Description>("session.timeout.ms") => name.0,
         /// Whether `hbsim tune` varies it as the interval or as the timeout.
@@ -55,7 +56,7 @@ crate::table! {
 /// What a parameter is for a search. Larger values detect crashes later.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum ParameterRole {
+pub(crate) enum ParameterRole {
     /// It decides how often messages are sent.
     Interval,
     /// It decides how long a node may be silent.
@@ -76,7 +77,7 @@ crate::table! {
 
 crate::table! {
     /// Values of parameters that the system refuses, or that are known to cause problems.
-    pub struct Rule {
+    pub(crate) struct Rule {
         /// A condition for parameters.
         when: Formula = required("session.timeout.ms <= heartbeat.interval.ms"),
         /// Why the system refuses these values.
@@ -112,7 +113,7 @@ impl Rule {
 
 impl Parameter {
     /// A value as the system writes it: `20s`, `20000`.
-    pub fn format(&self, value: f64) -> String {
+    pub(crate) fn format(&self, value: f64) -> String {
         let rest = self.line.0.split_once("{}").map_or("", |(_, rest)| rest);
         precise_number(value) + rest.split(|c: char| !c.is_alphabetic()).next().unwrap_or_default()
     }
@@ -200,7 +201,7 @@ fn names(parameters: &[Parameter]) -> String {
 }
 
 /// Replaces the parameters that a document sets by the keys that depend on them.
-pub(super) fn resolve(original: &Document) -> Result<Cow<'_, Document>, String> {
+pub(super) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
     if original.root().get(&["parameters".to_owned()]).is_none() {
         return Ok(Cow::Borrowed(original));
     }
@@ -257,7 +258,7 @@ pub(super) fn resolve(original: &Document) -> Result<Cow<'_, Document>, String> 
             }
         }
     }
-    if diagnostics.count() == 0 { Ok(Cow::Owned(document)) } else { Err(original.render(diagnostics)) }
+    if diagnostics.count() == 0 { Ok(Cow::Owned(document)) } else { Err(original.error(diagnostics)) }
 }
 
 /// Reports names on the command line that are neither parameters nor similar to a key of the scenario.
@@ -287,7 +288,7 @@ fn report_misspelt(document: &Document, parameters: &[Parameter], diagnostics: &
 
 impl Scenario {
     /// The same scenario with the defaults of the system.
-    pub fn with_default_parameters(&self) -> Result<Scenario, String> {
+    pub(crate) fn with_default_parameters(&self) -> Result<Scenario, Error> {
         let mut changed = self.parameters.iter().filter(|parameter| parameter.changed_value().is_some());
         self.changed(|document| {
             changed.try_for_each(|Parameter { name, default, .. }| document.set(&format!("{name}={default}")))
@@ -295,7 +296,7 @@ impl Scenario {
     }
 
     /// The parameters that differ from their defaults: `node-monitor-grace-period: 50s → 20s`.
-    pub fn changed_parameters(&self) -> Vec<String> {
+    pub(crate) fn changed_parameters(&self) -> Vec<String> {
         let change = |parameter: &Parameter| {
             let [before, after] =
                 [parameter.default, parameter.changed_value()?].map(|value| parameter.format(value));
@@ -305,7 +306,7 @@ impl Scenario {
     }
 
     /// The configuration of the real system: its interval, its timeout, and all other parameters that were changed.
-    pub fn lines_to_paste(&self) -> Vec<String> {
+    pub(crate) fn lines_to_paste(&self) -> Vec<String> {
         let (mut lines, mut place) = (Vec::new(), "");
         for parameter in &self.parameters {
             let value = if parameter.role.is_some() { parameter.value } else { parameter.changed_value() };
@@ -320,7 +321,7 @@ impl Scenario {
     }
 
     /// What is known to be wrong with the values of the parameters, unless all have their defaults.
-    pub fn traps(&self) -> Vec<String> {
+    pub(crate) fn traps(&self) -> Vec<String> {
         if self.changed_parameters().is_empty() {
             return Vec::new();
         }

@@ -5,9 +5,8 @@ use std::ops::{Bound, Range};
 
 use serde::{Serialize, Serializer};
 
-use crate::config::{
-    FromValue, MAX_COUNT, TableEntry, Value, ValueKind, ValuePosition, ValueType, printable,
-};
+use crate::config::{FromValue, MAX_COUNT, TableEntry, Value, ValueKind, ValuePosition, ValueType};
+use crate::error::printable;
 
 /// The members of each region. They are numbered in the alphabetical order of the regions.
 #[derive(Clone, Debug)]

@@ -10,7 +10,7 @@ use crate::config::{Document, Table};
 use crate::topologies::TopologyConfig;
 
 /// The schema of a scenario file, as JSON.
-pub fn scenario_schema() -> String {
+pub(crate) fn scenario_schema() -> String {
     let declaration = Scenario::declaration();
     let mut schema = allowed_keys(&declaration);
     schema["properties"]["sweep"] = reference("sweep");
@@ -36,7 +36,7 @@ pub fn scenario_schema() -> String {
 }
 
 /// The schema of a conditions file, as JSON.
-pub fn conditions_schema() -> String {
+pub(crate) fn conditions_schema() -> String {
     let declaration = Conditions::declaration();
     let mut schema = allowed_keys(&declaration);
     schema["required"] = required_keys(&declaration)["required"].take();

@@ -11,7 +11,7 @@ use crate::units::time::Span;
 impl Scenario {
     /// Interval, delay and loss of heartbeats without faults, on links with the default properties. For probes, delay and
     /// loss include the request and the reply.
-    pub fn steady_heartbeats(&self) -> SteadyHeartbeats {
+    pub(crate) fn steady_heartbeats(&self) -> SteadyHeartbeats {
         let delivery = &self.network.default;
         let HeartbeatTiming { interval, probe_timeout, .. } = self.heartbeat_timing();
         let (delay, loss) = (delivery.latency.mean(), delivery.mean_loss());
@@ -30,13 +30,13 @@ impl Scenario {
     }
 
     /// Whether a fault has no effect: it pauses only the application, and heartbeats do not depend on that.
-    pub fn has_no_effect(&self, fault: &FaultConfig) -> bool {
+    pub(crate) fn has_no_effect(&self, fault: &FaultConfig) -> bool {
         let keeps_heartbeats = matches!(fault, FaultConfig::Pause(pause) if pause.keeps_heartbeats());
         keeps_heartbeats && self.topology_properties().application_message.is_none()
     }
 
     /// Whether a fault disturbs living nodes once per run, however long the run is. False positives then have no rate.
-    pub fn has_one_off_fault(&self) -> bool {
+    pub(crate) fn has_one_off_fault(&self) -> bool {
         let effective = self.faults.iter().filter(|fault| !self.has_no_effect(fault));
         effective
             .filter_map(FaultConfig::disturbance_timing)
@@ -44,7 +44,7 @@ impl Scenario {
     }
 
     /// How long a crashed node is silent before the detector suspects it, if that is known in advance.
-    pub fn detector_silence(&self) -> Option<SilenceBeforeSuspicion> {
+    pub(crate) fn detector_silence(&self) -> Option<SilenceBeforeSuspicion> {
         let SilenceBeforeSuspicion { since, min, max } =
             self.detector.kind.implementation().time_to_suspicion(&self.steady_heartbeats())?;
         let tolerated = |span| self.detector.at_deadline.longest_tolerated(span);
@@ -53,7 +53,7 @@ impl Scenario {
 
     /// The minimum and the maximum timeout: of the detector, or of a topology that detects failures itself (an election
     /// timeout, or the suspicion timeout after a failed probe).
-    pub fn timeout_range(&self) -> Option<MinMax<Span>> {
+    pub(crate) fn timeout_range(&self) -> Option<MinMax<Span>> {
         match self.topology_model().detection {
             DetectionModel::ElectionTimeout { min, max, .. } => Some(MinMax { min, max }),
             DetectionModel::Probes { suspicion_timeout, .. } => Some(suspicion_timeout),

@@ -6,7 +6,7 @@ use crate::detectors::DetectorConfig;
 impl Scenario {
     /// A text that is equal for two scenarios if and only if they have the same traffic. `None` if the traffic depends on
     /// verdicts.
-    pub fn traffic_key(&self) -> Option<String> {
+    pub(crate) fn traffic_key(&self) -> Option<String> {
         if self.topology_properties().reacts_to_verdicts {
             return None;
         }

@@ -12,7 +12,7 @@ use crate::units::time::Span;
 
 impl Scenario {
     /// Warnings about settings that are valid but probably not intended.
-    pub fn warnings(&self) -> Vec<String> {
+    pub(crate) fn warnings(&self) -> Vec<String> {
         let mut warnings = self.traps();
         let interval = self.heartbeat_timing().interval;
         let mut latencies = self.network.deliveries().map(|delivery| &delivery.latency);

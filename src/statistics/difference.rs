@@ -14,7 +14,7 @@ use super::{Estimate, Interval, TAIL};
 ///
 /// No interval if one of the two has none, or has an infinite limit that matters.
 #[must_use]
-pub fn interval_difference(reference: Estimate, other: Estimate) -> Estimate {
+pub(crate) fn interval_difference(reference: Estimate, other: Estimate) -> Estimate {
     let value = other.value - reference.value;
     let interval = reference.interval.zip(other.interval).map(|(first, second)| Interval {
         low: value - hypotenuse(other.value - second.low, first.high - reference.value),
@@ -26,7 +26,7 @@ pub fn interval_difference(reference: Estimate, other: Estimate) -> Estimate {
 
 /// The ratio `other` / `reference` of two positive estimates: the same method on logarithms.
 #[must_use]
-pub fn interval_ratio(reference: Estimate, other: Estimate) -> Option<Estimate> {
+pub(crate) fn interval_ratio(reference: Estimate, other: Estimate) -> Option<Estimate> {
     if !(reference.value > 0.0 && other.value > 0.0) {
         return None;
     }
@@ -58,7 +58,10 @@ fn hypotenuse(a: f64, b: f64) -> f64 {
 ///
 /// `None` without exposure. There is no ratio if neither side has events.
 #[must_use]
-pub fn rare_event_comparison(reference: &[(u64, f64)], other: &[(u64, f64)]) -> Option<SampleComparison> {
+pub(crate) fn rare_event_comparison(
+    reference: &[(u64, f64)],
+    other: &[(u64, f64)],
+) -> Option<SampleComparison> {
     let (reference_events, other_events) = (RareEvents::of(reference)?, RareEvents::of(other)?);
     let difference = interval_difference(reference_events.estimate(), other_events.estimate());
     Some(SampleComparison {

@@ -12,7 +12,7 @@ use super::{ENOUGH_EVENTS, Estimate, Interval};
 
 /// How one list of runs differs from its reference.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct SampleComparison {
+pub(crate) struct SampleComparison {
     /// The value minus that of the reference.
     pub difference: ComparisonEstimate,
     /// The value divided by that of the reference. The interval is computed on logarithms. `None` unless both
@@ -38,7 +38,7 @@ impl ComparisonEstimate {
 
     /// Whether the interval has zero width.
     #[must_use]
-    pub fn has_no_variance(&self) -> bool {
+    pub(crate) fn has_no_variance(&self) -> bool {
         self.estimate.interval.is_some_and(|limits| limits.low == limits.high)
     }
 }
@@ -48,7 +48,7 @@ impl ComparisonEstimate {
 /// `None` if a metric has no value, or if the lists differ in length. Intervals are Student's with `R - 1`
 /// degrees of freedom. They need at least two runs with events.
 #[must_use]
-pub fn compare_paired(reference: &[(f64, f64)], other: &[(f64, f64)]) -> Option<SampleComparison> {
+pub(crate) fn compare_paired(reference: &[(f64, f64)], other: &[(f64, f64)]) -> Option<SampleComparison> {
     if reference.len() != other.len() {
         return None;
     }
@@ -59,7 +59,7 @@ pub fn compare_paired(reference: &[(f64, f64)], other: &[(f64, f64)]) -> Option<
 ///
 /// Each list has its own variance, and the degrees of freedom are Welch's (B. L. Welch, Biometrika 34, 1947).
 #[must_use]
-pub fn compare_unpaired(reference: &[(f64, f64)], other: &[(f64, f64)]) -> Option<SampleComparison> {
+pub(crate) fn compare_unpaired(reference: &[(f64, f64)], other: &[(f64, f64)]) -> Option<SampleComparison> {
     compare_samples(reference, other, JackknifeEstimate::unpaired_difference)
 }
 
@@ -169,7 +169,7 @@ fn jackknife_variance(leave_one_out: &[f64], size: f64) -> f64 {
 /// With ten events or more on each side it uses [`compare_paired`] or [`compare_unpaired`]. With fewer, the
 /// variance between runs is too uncertain, and it uses the totals: [`rare_event_comparison`].
 #[must_use]
-pub fn compare_rates(
+pub(crate) fn compare_rates(
     reference: &[(u64, f64)],
     other: &[(u64, f64)],
     are_paired: bool,
@@ -192,7 +192,7 @@ pub fn compare_rates(
 
 /// What an interval was computed from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum IntervalSource {
+pub(crate) enum IntervalSource {
     /// The variance between runs.
     Runs,
     /// The total numbers of events.

@@ -9,7 +9,7 @@ use super::{ENOUGH_EVENTS, ENOUGH_RUNS, Estimate, Interval, TAIL};
 
 /// How often something happens per unit of exposure (usually time).
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct RateEstimate {
+pub(crate) struct RateEstimate {
     /// The number of events in all runs.
     pub count: u64,
     /// The total exposure of all runs.
@@ -27,7 +27,7 @@ pub struct RateEstimate {
 ///
 /// `None` if the total exposure is zero or infinite. Exposures must not be negative.
 #[must_use]
-pub fn rate(events: &[(u64, f64)]) -> Option<RateEstimate> {
+pub(crate) fn rate(events: &[(u64, f64)]) -> Option<RateEstimate> {
     let count = total_count(events);
     let exposure = events.iter().fold(0.0, |sum, &(_, time)| sum + time);
     if !(exposure > 0.0 && exposure.is_finite()) {
@@ -49,7 +49,7 @@ pub fn rate(events: &[(u64, f64)]) -> Option<RateEstimate> {
 ///
 /// The interval is `None` only without runs.
 #[must_use]
-pub fn count(counts: &[u64]) -> Estimate {
+pub(crate) fn count(counts: &[u64]) -> Estimate {
     let events: Vec<(u64, f64)> = counts.iter().map(|&count| (count, 1.0)).collect();
     let count = total_count(&events);
     let dispersion = dispersion(&events, count, events.len() as f64);
@@ -64,7 +64,7 @@ pub fn count(counts: &[u64]) -> Estimate {
 ///
 /// `None` if the total exposure is zero.
 #[must_use]
-pub fn expected_total_interval(events: &[(u64, f64)], tail: f64) -> Option<Interval> {
+pub(crate) fn expected_total_interval(events: &[(u64, f64)], tail: f64) -> Option<Interval> {
     let count = total_count(events);
     let exposure = events.iter().fold(0.0, |sum, &(_, time)| sum + time);
     let has_exposure = exposure > 0.0 && exposure.is_finite();

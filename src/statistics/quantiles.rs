@@ -8,7 +8,7 @@ use super::{ENOUGH_RUNS, Estimate, Interval, TAIL};
 
 /// The observations of all runs, sorted once for several quantiles.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct PooledSamples {
+pub(crate) struct PooledSamples {
     /// All observations in ascending order.
     pooled: Vec<f64>,
     /// The observations of each run in ascending order.
@@ -19,7 +19,7 @@ impl PooledSamples {
     /// Collects the observations of each run, in any order. Replications without observations must be
     /// included, too.
     #[must_use]
-    pub fn new(groups: impl IntoIterator<Item = Vec<f64>>) -> Self {
+    pub(crate) fn new(groups: impl IntoIterator<Item = Vec<f64>>) -> Self {
         let mut groups: Vec<Vec<f64>> = groups.into_iter().collect();
         for group in &mut groups {
             group.sort_unstable_by(f64::total_cmp);
@@ -31,19 +31,19 @@ impl PooledSamples {
 
     /// The number of observations.
     #[must_use]
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.pooled.len()
     }
 
     /// Whether there are no observations.
     #[must_use]
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.pooled.is_empty()
     }
 
     /// The number of infinite observations.
     #[must_use]
-    pub fn count_infinite(&self) -> usize {
+    pub(crate) fn count_infinite(&self) -> usize {
         self.len() - self.pooled.partition_point(|observation| observation.is_finite())
     }
 
@@ -58,7 +58,7 @@ impl PooledSamples {
     /// If there are too few observations, `high` is infinite or `low` is 0. The limits of the maximum are
     /// always the observed maximum and infinity.
     #[must_use]
-    pub fn quantile(&self, level: f64) -> Option<Estimate> {
+    pub(crate) fn quantile(&self, level: f64) -> Option<Estimate> {
         if self.is_empty() || level.is_nan() {
             return None;
         }
@@ -139,14 +139,14 @@ impl PooledSamples {
 
 /// The number of independent observations that the quantile at `level` needs for a finite upper limit.
 #[must_use]
-pub fn observations_to_bound(level: f64) -> u64 {
+pub(crate) fn observations_to_bound(level: f64) -> u64 {
     (libm::log(TAIL) / libm::log(level)).ceil().max(1.0) as u64
 }
 
 /// The quantile at `level`, with one group of observations per run. For several levels, use
 /// [`PooledSamples`].
 #[must_use]
-pub fn quantile(groups: &[Vec<f64>], level: f64) -> Option<Estimate> {
+pub(crate) fn quantile(groups: &[Vec<f64>], level: f64) -> Option<Estimate> {
     PooledSamples::new(groups.iter().cloned()).quantile(level)
 }
 

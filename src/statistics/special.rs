@@ -20,11 +20,13 @@ mod root;
 mod saddle_point;
 mod student;
 
-pub use beta::{inverse_regularised_beta, regularised_beta};
-pub use gamma::{inverse_regularised_gamma, ln_gamma, regularised_gamma, regularised_gamma_beyond};
-pub use limits::{clopper_pearson, order_ranks, poisson_limits};
-pub use normal::{log_normal_tail, normal_cdf, normal_quantile, normal_quantile_of_depth};
-pub use student::student_quantile;
+pub(crate) use gamma::{inverse_regularised_gamma, regularised_gamma, regularised_gamma_beyond};
+pub use limits::clopper_pearson;
+pub(crate) use limits::{order_ranks, poisson_limits};
+#[cfg(test)]
+pub(crate) use normal::log_normal_tail;
+pub(crate) use normal::{normal_cdf, normal_quantile, normal_quantile_of_depth};
+pub(crate) use student::student_quantile;
 
 /// Above this shape, the Wilson–Hilferty cube root is as precise as a sum of terms, about 10 digits, and
 /// faster.

@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::cases::NamedCase;
-use crate::config::{SourceLocation, Value, ValueKind, kind_first};
+use crate::config::{Value, ValueKind, kind_first};
+use crate::error::SourceLocation;
 use crate::units::time::Span;
 
 /// A path in the scenario and its values.
 #[derive(Clone, Debug)]
-pub struct SweepAxis {
+pub(crate) struct SweepAxis {
     /// The path with dots, such as `topology.interval`.
     pub path: String,
     /// Its values, all different.
@@ -38,7 +39,7 @@ pub(super) struct CellSetting<'a> {
 
 impl SweepAxis {
     /// The column of named cases.
-    pub const CASE_COLUMN: &'static str = "case";
+    pub(crate) const CASE_COLUMN: &'static str = "case";
 
     pub(super) fn new(steps: Vec<String>, key: SourceLocation, values: Vec<Value>) -> SweepAxis {
         let path = steps.join(".");
@@ -54,31 +55,9 @@ impl SweepAxis {
         SweepAxis { path, values, effect: AxisEffect::Path(steps), key, columns }
     }
 
-    /// Whether its values are ascending numbers or durations, so that a search can interpolate.
-    pub fn is_ordered(&self) -> bool {
-        if !matches!(self.effect, AxisEffect::Path(_)) {
-            return false;
-        }
-        let size = |value: &Value| match &value.kind {
-            ValueKind::Text(text) => Some((true, text.parse::<Span>().ok()?.seconds())),
-            ValueKind::Integer(Some(number)) => Some((false, *number as f64)),
-            ValueKind::Float(number) => Some((false, *number)),
-            _ => None,
-        };
-        self.values.windows(2).all(|pair| match (size(&pair[0]), size(&pair[1])) {
-            (Some((is_span, low)), Some((is_span_too, high))) => is_span == is_span_too && low < high,
-            _ => false,
-        })
-    }
-
     /// The number of columns of its values.
-    pub fn column_count(&self) -> usize {
+    pub(crate) fn column_count(&self) -> usize {
         self.columns.len()
-    }
-
-    /// The text in its first column for the value `index`.
-    pub fn label(&self, index: usize) -> String {
-        cell_text(&self.values[index].kind)
     }
 
     /// The axis of named cases, located at `key`.
@@ -123,7 +102,7 @@ impl SweepAxis {
 
     /// Whether it changes only failure detection. Then all its values share the same traffic, unless the traffic depends
     /// on verdicts.
-    pub fn changes_detection_only(&self) -> bool {
+    pub(crate) fn changes_detection_only(&self) -> bool {
         match &self.effect {
             AxisEffect::Path(steps) => is_detection_setting(steps),
             AxisEffect::Cases(cases) => cases

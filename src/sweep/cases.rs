@@ -4,9 +4,8 @@ use std::collections::BTreeSet;
 
 use super::axis::SweepAxis;
 use super::reading::argument_setting;
-use crate::config::{
-    Diagnostics, Document, SourceLocation, TableEntry, Value, ValueKind, closest_match, parse_path, printable,
-};
+use crate::config::{Document, TableEntry, Value, ValueKind, closest_match, parse_path};
+use crate::error::{Diagnostics, SourceLocation, printable};
 
 /// A name and its settings.
 #[derive(Clone, Debug)]

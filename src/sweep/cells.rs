@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use super::Sweep;
 use crate::config::formula::{Formula, FormulaError, PathLookup};
-use crate::config::{Diagnostics, Document, InputFiles, Value, closest_match};
+use crate::config::{Document, InputFiles, Value, closest_match};
+use crate::error::{Diagnostics, Error};
 use crate::scenario::Scenario;
 
 /// All selected cells with their positions. The iterator ends after the first error.
@@ -33,7 +34,7 @@ impl<'a> SweepCells<'a> {
     }
 
     /// Checks the conditions after all cells have been read in another way. `any_cell` says whether any was selected.
-    pub fn check_filters(mut self, any_cell: bool) -> Result<(), String> {
+    pub(crate) fn check_filters(mut self, any_cell: bool) -> Result<(), Error> {
         self.seen_paths.any_cell = any_cell;
         while any_cell && self.next < self.sweep.combinations && self.seen_paths.has_missing_paths() {
             self.sweep.filtered_scenario(
@@ -47,31 +48,14 @@ impl<'a> SweepCells<'a> {
         self.report_unused_paths()
     }
 
-    /// Checks the paths of the conditions in a sample of the cells. Cells may be invalid.
-    pub fn check_paths(mut self) -> Result<(), String> {
-        self.seen_paths.any_cell = true;
-        let stride = self.sweep.combinations.div_ceil(MAX_CHECKED_CELLS).max(1);
-        while self.next < self.sweep.combinations && self.seen_paths.has_missing_paths() {
-            // Errors in a cell are reported when it is simulated.
-            let _ = self.sweep.filtered_scenario(
-                self.base,
-                self.input_files,
-                self.next,
-                Some(&mut self.seen_paths),
-            );
-            self.next += stride;
-        }
-        self.report_unused_paths()
-    }
-
     /// Reports conditions that exclude all cells, and paths that no cell has.
-    fn report_unused_paths(&self) -> Result<(), String> {
+    fn report_unused_paths(&self) -> Result<(), Error> {
         let diagnostics = Diagnostics::default();
         let conditions = &self.sweep.filters;
         if let (Some(first), false) = (conditions.first(), self.seen_paths.any_cell) {
             let reason = format!("none of the {} cells matches the conditions", self.sweep.combinations);
             diagnostics.add(&first.source.origin, reason, Some("relax a condition".to_owned()));
-            return Err(self.base.render(diagnostics));
+            return Err(self.base.error(diagnostics));
         }
         for (condition, is_found) in conditions.iter().zip(&self.seen_paths.found) {
             for (path, _) in condition.paths.iter().zip(is_found).filter(|(_, is_found)| !**is_found) {
@@ -81,12 +65,12 @@ impl<'a> SweepCells<'a> {
                 diagnostics.add(&condition.source.location_of(&path.span), reason, Some(help));
             }
         }
-        if diagnostics.count() > 0 { Err(self.base.render(diagnostics)) } else { Ok(()) }
+        if diagnostics.count() > 0 { Err(self.base.error(diagnostics)) } else { Ok(()) }
     }
 }
 
 impl Iterator for SweepCells<'_> {
-    type Item = Result<(u64, Scenario), String>;
+    type Item = Result<(u64, Scenario), Error>;
 
     fn next(&mut self) -> Option<Self::Item> {
         while self.next < self.sweep.combinations {
@@ -103,9 +87,9 @@ impl Iterator for SweepCells<'_> {
                     self.seen_paths.any_cell = true;
                     return Some(Ok((position, scenario)));
                 }
-                Err(page) => {
+                Err(error) => {
                     self.next = u64::MAX;
-                    return Some(Err(page));
+                    return Some(Err(error));
                 }
             }
         }
@@ -125,7 +109,7 @@ impl Sweep {
         input_files: &InputFiles,
         position: u64,
         mut seen: Option<&mut SeenPaths>,
-    ) -> Result<Option<Scenario>, String> {
+    ) -> Result<Option<Scenario>, Error> {
         let document = self.document(base, position)?;
         if let Some(seen) = &mut seen {
             seen.add_document(&self.filters, document.root());
@@ -142,12 +126,12 @@ impl Sweep {
             }
             return Ok(None);
         }
-        let scenario = read().map_err(|page| self.with_cell_name(page, position))?;
+        let scenario = read().map_err(|error| self.with_cell_name(error, position))?;
         let is_decided = results.iter().all(|result| *result == Ok(Some(true)));
         if is_decided && !seen.as_ref().is_some_and(|seen| seen.has_missing_paths()) {
             return Ok(Some(scenario));
         }
-        let resolved = resolved_toml(&scenario).map_err(|page| self.with_cell_name(page, position))?;
+        let resolved = resolved_toml(&scenario).map_err(|error| self.with_cell_name(error, position))?;
         if let Some(seen) = seen {
             seen.add_resolved(&self.filters, &resolved);
         }
@@ -163,15 +147,15 @@ impl Sweep {
         }
         match diagnostics.count() {
             0 => Ok(is_selected.then_some(scenario)),
-            _ => Err(self.with_cell_name(base.render(diagnostics), position)),
+            _ => Err(self.with_cell_name(base.error(diagnostics), position)),
         }
     }
 }
 
 /// The scenario with all defaults.
-fn resolved_toml(scenario: &Scenario) -> Result<toml::Value, String> {
+fn resolved_toml(scenario: &Scenario) -> Result<toml::Value, Error> {
     let value = toml::Value::try_from(scenario);
-    value.map_err(|error| format!("error: the scenario cannot be written as TOML: {error}"))
+    value.map_err(|error| Error::system(format!("the scenario cannot be written as TOML: {error}")))
 }
 
 impl SeenPaths {
@@ -220,9 +204,6 @@ impl SeenPaths {
         }
     }
 }
-
-/// The number of cells in the sample of `check_paths`.
-const MAX_CHECKED_CELLS: u64 = 1_000;
 
 /// The maximum number of paths that are collected for suggestions.
 const MAX_KNOWN_PATHS: usize = 10_000;

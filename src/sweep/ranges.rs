@@ -4,7 +4,8 @@
 //! Logarithmic values are rounded to three significant digits, or more if needed to keep them different.
 
 use super::Sweep;
-use crate::config::{ValueKind, printable};
+use crate::config::ValueKind;
+use crate::error::printable;
 use crate::units::time::Span;
 
 /// An error message, and what to write instead.

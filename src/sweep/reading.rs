@@ -5,9 +5,8 @@ use std::collections::BTreeSet;
 use super::axis::{SweepAxis, normalized};
 use super::{Sweep, cases, ranges};
 use crate::config::formula::Formula;
-use crate::config::{
-    Diagnostics, Document, SourceLocation, TableEntry, Value, ValueKind, parse_path, printable,
-};
+use crate::config::{Assignment, Document, TableEntry, Value, ValueKind, parse_path};
+use crate::error::{Diagnostics, SourceLocation, printable};
 
 /// An axis whose values are not parsed yet.
 struct RawAxis {
@@ -22,7 +21,7 @@ const VALUES_EXAMPLE: &str = "write a list such as [\"1s\", \"2s\"], or a range 
 /// Removes the sweep from `document` and reads it.
 pub(super) fn extract_sweep(
     document: &mut Document,
-    sweeps: &[String],
+    sweeps: &[Assignment],
     conditions: &[String],
     diagnostics: &Diagnostics,
 ) -> Option<Sweep> {
@@ -148,12 +147,9 @@ fn read_filters(value: &Value, filters: &mut Vec<Formula>, diagnostics: &Diagnos
 }
 
 /// Adds the axis of an argument `path=values`, or replaces the one with the same path.
-fn add_argument(argument: &str, raw_axes: &mut Vec<RawAxis>, diagnostics: &Diagnostics) {
+fn add_argument(argument: &Assignment, raw_axes: &mut Vec<RawAxis>, diagnostics: &Diagnostics) {
     let key = SourceLocation::Argument(format!("--sweep {argument}").into());
-    let Some((path, text)) = argument.split_once('=') else {
-        let help = "write --sweep path=values, such as --sweep topology.interval=1s,2s,5s".to_owned();
-        return diagnostics.add(&key, "`=` is missing", Some(help));
-    };
+    let Assignment { key: path, value: text } = argument;
     match parse_path(path).and_then(|steps| Ok((steps, values_of_argument(text, &key)?))) {
         Err(reason) => diagnostics.add(&key, reason, None),
         Ok((steps, value)) => {

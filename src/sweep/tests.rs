@@ -39,7 +39,8 @@ fn strings(texts: &[&str]) -> Vec<String> {
 /// Extracts the sweep from the small scenario with `sweep` below it, and from `--sweep` and `--where` arguments.
 fn extract(sweep: &str, sweeps: &[&str], conditions: &[&str]) -> Result<(Document, Sweep), String> {
     let mut document = Document::parse("a.toml", &format!("{SMALL}{sweep}"))?;
-    let sweep = Sweep::extract(&mut document, &strings(sweeps), &strings(conditions))?;
+    let axes: Result<Vec<_>, _> = sweeps.iter().map(|axis| Assignment::parse("--sweep", axis)).collect();
+    let sweep = Sweep::extract(&mut document, &axes?, &strings(conditions))?;
     Ok((document, sweep))
 }
 
@@ -57,7 +58,7 @@ fn labels(sweep: &Sweep) -> Vec<String> {
 fn selected_positions(sweep: &str) -> Result<Vec<u64>, String> {
     let (document, sweep) = extract(sweep, &[], &[])?;
     let input_files = input_files();
-    sweep.cells(&document, &input_files).map(|cell| cell.map(|(position, _)| position)).collect()
+    sweep.cells(&document, &input_files).map(|cell| Ok(cell?.0)).collect()
 }
 
 #[test]
@@ -226,7 +227,7 @@ fn a_sweep_is_rejected_where_a_single_scenario_is_needed() {
         ("[[sweep]]\nseed = []", "this file is a sweep"),
     ] {
         let document = Document::parse("a.toml", &format!("{SMALL}{sweep}")).expect("TOML");
-        let page = Scenario::read(&document, input_files()).expect_err("not a single scenario");
+        let page = Scenario::read(&document, input_files()).expect_err("not a single scenario").to_string();
         assert!(shows(&page, words) && page.contains("use hbsim sweep a.toml"), "{page}");
         assert!(page.ends_with("1 error in a.toml; nothing was run"), "{page}");
     }

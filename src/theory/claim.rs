@@ -1,12 +1,11 @@
 //! Claims: what theory says about a scenario, and what it can be compared with.
 
 use super::sum::Sum;
-use crate::metrics::DetectedBy;
-use crate::metrics::Metric;
+use crate::metrics::{DetectedBy, Metric};
 
 /// A statement of theory about a scenario.
 #[derive(Clone, Debug, PartialEq)]
-pub struct TheoryClaim {
+pub(crate) struct TheoryClaim {
     /// The topic.
     pub topic: ClaimTopic,
     /// What is claimed, in a few words.
@@ -29,7 +28,7 @@ pub struct TheoryClaim {
 
 /// The topic of a claim.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ClaimTopic {
+pub(crate) enum ClaimTopic {
     /// The number and size of messages.
     Messages,
     /// The detection time of crashes.
@@ -55,7 +54,7 @@ pub enum PredictedValue {
 
 /// The unit of a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ValueUnit {
+pub(crate) enum ValueUnit {
     /// A number without a unit.
     Number,
     /// Seconds.
@@ -66,7 +65,7 @@ pub enum ValueUnit {
 
 /// A value that a simulation measures.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Observable {
+pub(crate) enum Observable {
     /// A metric of the summary.
     Metric(Metric),
     /// The shortest detection time of all crashes.
@@ -77,11 +76,11 @@ pub enum Observable {
 
 impl ClaimTopic {
     /// All topics, in the order of the report.
-    pub const ALL: [ClaimTopic; 4] =
+    pub(crate) const ALL: [ClaimTopic; 4] =
         [ClaimTopic::Messages, ClaimTopic::Detection, ClaimTopic::FalsePositives, ClaimTopic::Capacity];
 
     /// The name of the topic.
-    pub fn word(self) -> &'static str {
+    pub(crate) fn word(self) -> &'static str {
         match self {
             ClaimTopic::Messages => "messages",
             ClaimTopic::Detection => "detection of a crash",
@@ -135,7 +134,7 @@ impl TheoryClaim {
 
 impl PredictedValue {
     /// The number, if there is one.
-    pub fn number(&self) -> Option<f64> {
+    pub(crate) fn number(&self) -> Option<f64> {
         match self {
             PredictedValue::Exactly(value)
             | PredictedValue::AtLeast(value)

@@ -1,14 +1,12 @@
 //! Claims about the time until the cluster declares a crashed node dead.
 
-use super::MinMeanMax;
 use super::claim::{ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit};
 use super::observer::Observer;
 use super::swim::ProbedMembers;
-use super::{leader, swim};
+use super::{MinMeanMax, leader, swim};
 use crate::engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
 use crate::engine::traits::Latency;
-use crate::metrics::DetectedBy;
-use crate::metrics::Metric;
+use crate::metrics::{DetectedBy, Metric};
 use crate::scenario::Scenario;
 use crate::topologies::DetectionModel;
 use crate::units::range::MinMax;

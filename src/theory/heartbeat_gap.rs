@@ -1,7 +1,6 @@
 //! The time between two heartbeats of a node.
 
-use super::MinMeanMax;
-use super::latency_range;
+use super::{MinMeanMax, latency_range};
 use crate::scenario::Scenario;
 use crate::topologies::{IntervalMode, WaitsFor};
 use crate::units::range::MinMax;

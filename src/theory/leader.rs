@@ -1,10 +1,9 @@
 //! When followers detect the crash of their leader.
 
-use super::MinMeanMax;
 use super::claim::{PredictedValue, TheoryClaim};
 use super::detection::claims_without_values;
-use super::latency_range;
 use super::sum::Sum;
+use super::{MinMeanMax, latency_range};
 use crate::metrics::DetectedBy;
 use crate::scenario::Scenario;
 use crate::units::range::MinMax;

@@ -1,10 +1,9 @@
 //! When an observer suspects a node that has stopped sending heartbeats.
 
-use super::MinMeanMax;
 use super::heartbeat_gap::HeartbeatGap;
 use super::sum::Sum;
 use super::timeout::TimeoutModel;
-use super::{latency_range, may_restart_within};
+use super::{MinMeanMax, latency_range, may_restart_within};
 use crate::detectors::DetectorKind;
 use crate::engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
 use crate::engine::network::Transport;

@@ -45,7 +45,7 @@ impl Prediction {
 
 /// The minimum and maximum time from the last heartbeat to the suspicion. If probes are counted, it includes the time until
 /// the last one has failed.
-pub fn timeout_range(scenario: &Scenario) -> Option<MinMax<Span>> {
+pub(crate) fn timeout_range(scenario: &Scenario) -> Option<MinMax<Span>> {
     match (scenario.topology_model().detection, Observer::of(scenario)) {
         (DetectionModel::Observers { .. }, Ok(Observer { timeout, .. })) => {
             Some(MinMax { min: Span::from_seconds(timeout.min), max: Span::from_seconds(timeout.max) })

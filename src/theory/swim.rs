@@ -1,10 +1,9 @@
 //! The detection time where members probe each other, as in SWIM.
 
-use super::MinMeanMax;
 use super::claim::{PredictedValue, TheoryClaim};
 use super::detection::claims_without_values;
 use super::sum::Sum;
-use super::{latency_range, may_restart_within};
+use super::{MinMeanMax, latency_range, may_restart_within};
 use crate::engine::network::Transport;
 use crate::faults::FaultConfig;
 use crate::metrics::DetectedBy;

@@ -1,7 +1,6 @@
 //! The time without heartbeats after which an observer suspects a node.
 
-use super::MinMeanMax;
-use super::latency_range;
+use super::{MinMeanMax, latency_range};
 use crate::detectors::{DetectorKind, SilenceBeforeSuspicion, SilenceStart};
 use crate::engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
 use crate::faults::FaultConfig;

@@ -44,11 +44,11 @@ crate::table! {
 }
 
 /// `None` for members that need no memory: their heartbeats go to all monitors without a reply.
-pub type State = Option<Box<RoleState>>;
+pub(crate) type State = Option<Box<RoleState>>;
 
 /// The state of a member or of a monitor.
 #[derive(Debug)]
-pub enum RoleState {
+pub(crate) enum RoleState {
     /// A member.
     Member(MemberState),
     /// A monitor.
@@ -57,7 +57,7 @@ pub enum RoleState {
 
 /// The state of a monitor.
 #[derive(Debug)]
-pub struct MonitorState {
+pub(crate) struct MonitorState {
     group: MonitorGroupState,
     /// Members that have not sent a heartbeat since this monitor took over and announced that.
     no_heartbeat_since_takeover: BTreeSet<NodeId>,
@@ -65,7 +65,7 @@ pub struct MonitorState {
 
 /// The state of a member.
 #[derive(Clone, Copy, Debug)]
-pub struct MemberState {
+pub(crate) struct MemberState {
     /// The monitor that receives the heartbeats, if there are standbys.
     active_node: NodeId,
     /// The number of the last heartbeat.
@@ -78,7 +78,7 @@ pub struct MemberState {
 
 /// The time of the next heartbeat, or `MONITOR_TIMER`. One type for both keeps events small.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub struct HeartbeatTimer(DueTime);
+pub(crate) struct HeartbeatTimer(DueTime);
 
 /// The timer of [`Monitors`].
 const MONITOR_TIMER: HeartbeatTimer = HeartbeatTimer(DueTime(Time::NEVER));

@@ -74,7 +74,7 @@ impl Keyword for ExcludedPartners {}
 
 /// The state of a member.
 #[derive(Debug)]
-pub struct MemberState {
+pub(crate) struct MemberState {
     /// The highest known counter of each member. My own is the number of rounds.
     counters: Counters,
     /// The partners of this round, and the members that are never chosen.
@@ -83,7 +83,7 @@ pub struct MemberState {
 
 /// The messages.
 #[derive(Clone, Copy, Debug)]
-pub enum Message {
+pub(crate) enum Message {
     /// The table of the sender.
     Table(PayloadId),
     /// The table of the sender, with a request for that of the receiver.
@@ -100,7 +100,7 @@ pub enum Message {
 
 /// The next round is due.
 #[derive(Clone, Copy, Debug)]
-pub struct RoundTimer(DueTime);
+pub(crate) struct RoundTimer(DueTime);
 
 /// The names of the kinds of messages. Those that only occur with digests come last.
 const MESSAGE_KINDS: &[&str] = &["table", "offer", "request", "digest", "answer", "delta"];

@@ -24,8 +24,8 @@ use crate::units::time::{Span, Time};
 use crate::engine::traits::{
     Authority, Capacity, Context, ObserverGroup, Opinion, PayloadId, Properties, Topology, Watches,
 };
-pub use coordinator::Coordinator;
-pub use global::Global;
+pub(crate) use coordinator::Coordinator;
+pub(crate) use global::Global;
 use uplink::{Reporting, Uplink};
 
 crate::table! {
@@ -61,7 +61,7 @@ crate::table! {
 
 /// The state of a node.
 #[derive(Clone, Debug)]
-pub enum Node {
+pub(crate) enum Node {
     /// A member.
     Member(Member),
     /// A coordinator.
@@ -72,7 +72,7 @@ pub enum Node {
 
 /// The state of a member.
 #[derive(Clone, Copy, Debug)]
-pub struct Member {
+pub(crate) struct Member {
     /// The active coordinator of its region, as far as it knows.
     active_node: Option<NodeId>,
     /// When that was announced.
@@ -81,7 +81,7 @@ pub struct Member {
 
 /// The messages.
 #[derive(Clone, Copy, Debug)]
-pub enum Message {
+pub(crate) enum Message {
     /// From a member to the active coordinator.
     Heartbeat,
     /// From a member to all coordinators of its region, if it does not know which one is active.
@@ -100,7 +100,7 @@ pub enum Message {
 
 /// A list of all nodes that the sender considers dead.
 #[derive(Clone, Copy, Debug)]
-pub struct DeadList {
+pub(crate) struct DeadList {
     /// The nodes, sorted by id.
     dead: PayloadId,
     /// The number of nodes.
@@ -111,7 +111,7 @@ pub struct DeadList {
 
 /// What a node sets timers for.
 #[derive(Clone, Copy, Debug)]
-pub enum Timer {
+pub(crate) enum Timer {
     /// The next heartbeat, report or list of votes is due, depending on the kind of node.
     Periodic(DueTime),
     /// The timer of `Failover`.

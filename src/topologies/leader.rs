@@ -71,7 +71,7 @@ const DEFAULT_ELECTION_TIMEOUT: MinMax<Span> = MinMax { min: Span::from_millis(1
 
 /// The messages. The number is the term of the sender, unless stated otherwise.
 #[derive(Clone, Copy, Debug)]
-pub enum Message {
+pub(crate) enum Message {
     /// From the leader, with the nodes that it considers dead.
     Heartbeat(u32, Option<DeadNodes>),
     /// The reply to a heartbeat.
@@ -92,11 +92,11 @@ pub enum Message {
 
 /// A list of dead nodes, and its length.
 #[derive(Clone, Copy, Debug)]
-pub struct DeadNodes(PayloadId, u32);
+pub(crate) struct DeadNodes(PayloadId, u32);
 
 /// What a member sets timers for.
 #[derive(Clone, Copy, Debug)]
-pub enum Timer {
+pub(crate) enum Timer {
     /// The next heartbeat is due.
     Heartbeat(DueTime),
     /// The election timeout of a follower or candidate may have expired.

@@ -7,14 +7,14 @@ use crate::units::range::MinMax;
 use crate::units::time::Span;
 
 /// A topology whose cost and detection time can be predicted.
-pub trait Predictable {
+pub(crate) trait Predictable {
     /// How it behaves in this cluster.
     fn model(&self, cluster: Cluster) -> TopologyModel;
 }
 
 /// How a topology behaves without faults.
 #[derive(Clone, Copy, Debug)]
-pub struct TopologyModel {
+pub(crate) struct TopologyModel {
     /// When heartbeats are sent.
     pub heartbeat_schedule: HeartbeatSchedule,
     /// What one member costs on average, without packet loss.
@@ -37,7 +37,7 @@ pub struct TopologyModel {
 
 impl TopologyModel {
     /// A topology of which only the schedule and the cost are known.
-    pub fn new(heartbeat_schedule: HeartbeatSchedule, cost: Cost) -> TopologyModel {
+    pub(crate) fn new(heartbeat_schedule: HeartbeatSchedule, cost: Cost) -> TopologyModel {
         const UNKNOWN: &str = "there is no formula for this topology";
         TopologyModel {
             heartbeat_schedule,
@@ -55,7 +55,7 @@ impl TopologyModel {
 
 /// What one member costs, including its share of the observers.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Cost {
+pub(crate) struct Cost {
     /// Messages per interval.
     pub messages: f64,
     /// Events per interval, without timeouts of the failure detector.
@@ -78,7 +78,7 @@ pub struct Cost {
 
 /// How the messages of an interval arise. [`Cost`] contains their number.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct TrafficPattern {
+pub(crate) struct TrafficPattern {
     /// Who starts an exchange.
     pub initiator: Initiator,
     /// How many messages per member and interval are replies.
@@ -93,7 +93,7 @@ pub struct TrafficPattern {
 
 /// Who starts an exchange.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Initiator {
+pub(crate) enum Initiator {
     /// A member sends to observers.
     Subject,
     /// An observer sends to members.
@@ -104,7 +104,7 @@ pub enum Initiator {
 
 /// How the traffic changes when a node crashes or is suspected, and why.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum EventTraffic {
+pub(crate) enum EventTraffic {
     /// It does not change.
     Nothing,
     /// There are additional messages.
@@ -117,7 +117,7 @@ pub enum EventTraffic {
 
 impl TrafficPattern {
     /// Members send heartbeats to each other, and nothing else.
-    pub const HEARTBEATS_ONLY: TrafficPattern = TrafficPattern {
+    pub(crate) const HEARTBEATS_ONLY: TrafficPattern = TrafficPattern {
         initiator: Initiator::Peer,
         replies: 0.0,
         observer_initiated: 0.0,
@@ -128,7 +128,7 @@ impl TrafficPattern {
 
 /// What the next heartbeat waits for with `schedule = "fixed-delay"`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum WaitsFor {
+pub(crate) enum WaitsFor {
     /// Nothing: a heartbeat is complete when it is sent.
     Nothing,
     /// For the reply, at most this long.
@@ -141,7 +141,7 @@ pub enum WaitsFor {
 
 /// How a crash is detected.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum DetectionModel {
+pub(crate) enum DetectionModel {
     /// Observers watch each member. It is declared dead when enough of them agree.
     Observers {
         /// How many observers watch a member.

@@ -77,7 +77,7 @@ impl Keyword for HeartbeatDirection {}
 
 /// The state of a member.
 #[derive(Debug)]
-pub struct MemberState {
+pub(crate) struct MemberState {
     /// How far the observers of each member are from it on the ring; empty if they are the next ones.
     observer_distances: Box<[u32]>,
     /// By subject; empty if members send heartbeats.
@@ -87,7 +87,7 @@ pub struct MemberState {
 
 /// The messages.
 #[derive(Clone, Copy, Debug)]
-pub enum Message {
+pub(crate) enum Message {
     /// Shows that the sender is alive.
     Heartbeat,
     /// Asks whether a node is alive.
@@ -100,7 +100,7 @@ pub enum Message {
 
 /// What a member sets timers for.
 #[derive(Clone, Copy, Debug)]
-pub enum Timer {
+pub(crate) enum Timer {
     /// The next heartbeats or probes are due.
     Heartbeat(DueTime),
     /// Replies to the requests that were sent at this time are late.

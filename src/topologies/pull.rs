@@ -40,7 +40,7 @@ crate::table! {
 /// Who replies to a probe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum ProbeDepth {
+pub(crate) enum ProbeDepth {
     /// A thread of the process that does nothing else. It replies even if the application hangs.
     Process,
     /// The application, so that a hanging application is detected.
@@ -50,11 +50,11 @@ pub enum ProbeDepth {
 impl Keyword for ProbeDepth {}
 
 /// `None` for nodes that do not probe others.
-pub type State = Option<Box<Prober>>;
+pub(crate) type State = Option<Box<Prober>>;
 
 /// The state of a node that probes others: a monitor, or a member that watches the monitors.
 #[derive(Debug)]
-pub struct Prober {
+pub(crate) struct Prober {
     /// What it knows about the other monitors, if it is a monitor.
     group: Option<MonitorGroupState>,
     /// Whether the periodic timers are set. They continue until the node crashes, even if it becomes a standby.
@@ -73,9 +73,9 @@ impl Prober {
 
 /// The messages.
 #[derive(Clone, Copy, Debug)]
-pub enum Message {
+pub(crate) enum Message {
     /// Asks whether a node is alive.
-    ProbeRequest(ProbeDepth),
+    ProbeRequest,
     /// The reply to the probe that was sent at this time.
     ProbeReply(Time),
     /// About votes and roles of monitors.
@@ -84,7 +84,7 @@ pub enum Message {
 
 /// What a node sets timers for.
 #[derive(Clone, Copy, Debug)]
-pub enum Timer {
+pub(crate) enum Timer {
     /// The next probe of this node is due.
     Probe(NodeId, DueTime),
     /// The reply of this node to the probe that was sent at this time is late.
@@ -117,7 +117,7 @@ impl Pull {
     fn send_probe(&self, prober: &mut Prober, context: &mut impl Context<Self>, member: NodeId) {
         let (now, number) = (context.now(), prober.number_of(member));
         prober.probes[number].open(now);
-        context.send(member, Message::ProbeRequest(self.answered_by));
+        context.send(member, Message::ProbeRequest);
         // A reply exactly at the timeout is still in time.
         context.wake_at((now + self.probe_timeout).just_after(), Timer::ProbeTimeout(member, now));
     }
@@ -208,7 +208,7 @@ impl Topology for Pull {
     #[inline]
     fn message_kind(message: &Message) -> usize {
         match message {
-            Message::ProbeRequest(_) => 0,
+            Message::ProbeRequest => 0,
             Message::ProbeReply(_) => 1,
             Message::Monitor(MonitorMessage::Vote(_)) => 2,
             Message::Monitor(MonitorMessage::ActiveMonitor(_)) => 3,
@@ -276,7 +276,7 @@ impl Topology for Pull {
         message: Message,
     ) {
         match (message, state) {
-            (Message::ProbeRequest(_), _) => context.send(from, Message::ProbeReply(sent)),
+            (Message::ProbeRequest, _) => context.send(from, Message::ProbeReply(sent)),
             (Message::ProbeReply(requested_at), Some(prober)) => {
                 let now = context.now();
                 if self.close_probe(prober, context, from, (requested_at, now)) {
@@ -312,7 +312,7 @@ impl Topology for Pull {
         requested_at: Time,
         message: Message,
     ) {
-        let (Message::ProbeRequest(_), Some(prober)) = (message, state) else { return };
+        let (Message::ProbeRequest, Some(prober)) = (message, state) else { return };
         let now = context.now();
         if self.close_probe(prober, context, to, (requested_at, now)) {
             context.reply_missed(to, now);

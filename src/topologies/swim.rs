@@ -33,7 +33,7 @@ use crate::units::time::{Span, Time};
 use crate::engine::traits::{Context, PayloadId, Properties, Topology, Watches};
 use broadcasts::BroadcastQueue;
 use messages::{MemberStatus, MessageKind};
-pub use messages::{Message, Timer, Update};
+pub(crate) use messages::{Message, Timer, Update};
 use shuffle::Shuffle;
 use state::{MemberState, Probe};
 

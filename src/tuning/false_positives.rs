@@ -16,7 +16,7 @@ const ONCE: Bounds = Bounds { low: 0.0253, value: 1.0, high: 5.572 };
 
 /// A cause of false positives.
 #[derive(Clone, Debug)]
-pub struct FalsePositiveSource {
+pub(crate) struct FalsePositiveSource {
     /// Its name: `host updates`.
     pub name: String,
     /// Its share of all false positives.
@@ -24,7 +24,7 @@ pub struct FalsePositiveSource {
 }
 
 /// The false positives of the whole cluster; `None` if they cannot be calculated.
-pub fn false_positives_per_day(scenario: &Scenario) -> Option<Bounds> {
+pub(crate) fn false_positives_per_day(scenario: &Scenario) -> Option<Bounds> {
     Some(Risks::of(scenario, Watch::of(scenario)?)?.rate(&Disturbances::of(scenario)).times(86_400.0))
 }
 

@@ -2,14 +2,15 @@
 
 use std::fmt;
 
-use crate::config::{closest_match, printable};
+use crate::config::{closest_match, written_as_text};
+use crate::error::printable;
 use crate::metrics::{DetectedBy, Statistic};
 use crate::statistics::Estimate;
 use crate::units::time::Span;
 
 /// Both goals. Either can be missing.
 #[derive(Clone, Copy, Debug)]
-pub struct Goals {
+pub(crate) struct Goals {
     /// The limit for the detection time.
     pub detection: Option<DetectionGoal>,
     /// The limit for false positives.
@@ -45,22 +46,24 @@ impl From<Option<Estimate>> for Bounds {
     }
 }
 
-/// A limit for the detection time.
+/// A limit for the detection time. It is parsed from a text such as `< 30s` (in 99 % of the cases), `mean < 5s` or
+/// `never later than 1m`.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct DetectionGoal {
     /// Who must have detected the crash.
-    pub detected_by: DetectedBy,
+    pub(crate) detected_by: DetectedBy,
     /// The statistic over all crashes.
-    pub statistic: Statistic,
+    pub(crate) statistic: Statistic,
     /// It must be below this.
-    pub limit: Span,
+    pub(crate) limit: Span,
 }
 
-/// A limit for the rate of false positives.
+/// A limit for the rate of false positives. It is parsed from a text such as `< 1/month` for the whole cluster, or
+/// `< 0.1/node-year`.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct FalsePositivesGoal {
     /// The rate must be below this number per period.
-    pub limit: f64,
+    pub(crate) limit: f64,
     /// Whether it is the rate of one node instead of the whole cluster.
     is_per_node: bool,
     period_days: f64,
@@ -81,14 +84,14 @@ const STATISTICS: [(&str, Statistic); 6] = [
 
 impl DetectionGoal {
     /// What is shown if there is no goal.
-    pub const NONE: DetectionGoal = DetectionGoal {
+    pub(crate) const NONE: DetectionGoal = DetectionGoal {
         detected_by: DetectedBy::Authority,
         statistic: Statistic::Quantile(0.99),
         limit: Span::LONGEST,
     };
 
     /// Parses `< 30s`, `never later than 1m` or `majority mean < 5s`.
-    pub fn read(text: &str) -> Result<DetectionGoal, String> {
+    fn read(text: &str) -> Result<DetectionGoal, String> {
         let example = "write it like \"< 30s\", \"mean < 5s\" or \"never later than 1m\"";
         let text = text.replace("never later than", "max <");
         let (left, right) = split_comparison(&text);
@@ -111,7 +114,7 @@ impl DetectionGoal {
     }
 
     /// What is limited, as the user writes it: `p99`, `majority mean`.
-    pub fn label(&self) -> String {
+    pub(crate) fn label(&self) -> String {
         let words = [word_for(self.detected_by, &OBSERVERS), word_for(self.statistic, &STATISTICS)];
         words.join(" ").trim_start().to_owned()
     }
@@ -119,11 +122,11 @@ impl DetectionGoal {
 
 impl FalsePositivesGoal {
     /// What is shown if there is no goal.
-    pub const NONE: FalsePositivesGoal =
+    pub(crate) const NONE: FalsePositivesGoal =
         FalsePositivesGoal { limit: f64::INFINITY, is_per_node: false, period_days: 30.0 };
 
     /// Parses `< 1/month` or `< 0.1/node-year`.
-    pub fn read(text: &str) -> Result<FalsePositivesGoal, String> {
+    fn read(text: &str) -> Result<FalsePositivesGoal, String> {
         let example =
             "write it like \"< 1/month\" for the whole cluster, or \"< 0.1/node-year\" for each node";
         let (left, right) = split_comparison(text);
@@ -146,21 +149,25 @@ impl FalsePositivesGoal {
     }
 
     /// Converts false positives per second in a cluster of this size to the unit of the goal.
-    pub fn unit_factor(&self, members: u32) -> f64 {
+    pub(crate) fn unit_factor(&self, members: u32) -> f64 {
         86_400.0 * self.period_days / if self.is_per_node { f64::from(members) } else { 1.0 }
     }
 
     /// The unit: `month`, `node-year`.
-    pub fn unit(&self) -> String {
+    pub(crate) fn unit(&self) -> String {
         format!("{}{}", if self.is_per_node { "node-" } else { "" }, word_for(self.period_days, &PERIODS))
     }
 }
+
+written_as_text!(DetectionGoal);
 
 impl fmt::Display for DetectionGoal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} < {}", self.label(), self.limit)
     }
 }
+
+written_as_text!(FalsePositivesGoal);
 
 impl fmt::Display for FalsePositivesGoal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

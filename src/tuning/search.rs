@@ -13,15 +13,14 @@ use super::settings::{Setting, Settings};
 use super::watch::Watch;
 use crate::detectors::rounded_up;
 use crate::engine::traits::MESSAGE_BYTES;
-use crate::metrics::Metric;
-use crate::metrics::{Estimates, RunRecord};
-use crate::runner::RunnerError;
+use crate::error::Error;
+use crate::metrics::{Estimates, Metric, RunRecord};
 use crate::scenario::{ParameterRole, Scenario, use_conditions};
 use crate::statistics;
 use crate::units::time::Span;
 
 /// The result of a search.
-pub struct Tuning {
+pub(crate) struct Tuning {
     /// The goals.
     pub goals: Goals,
     /// The recommendation if it meets the goals, or else the setting that comes nearest.
@@ -46,7 +45,7 @@ pub struct Tuning {
 
 /// A setting with what it delivers.
 #[derive(Clone, Debug)]
-pub struct Candidate {
+pub(crate) struct Candidate {
     /// The setting.
     pub setting: Setting,
     /// The time between two heartbeats.
@@ -73,18 +72,18 @@ pub struct Candidate {
 
 impl Candidate {
     /// Whether it is shown to detect crashes in time.
-    pub fn meets_detection(&self, goals: &Goals) -> bool {
+    pub(crate) fn meets_detection(&self, goals: &Goals) -> bool {
         goals.detection.is_none_or(|goal| self.detection.high < goal.limit.seconds())
     }
 
     /// Whether it is shown to have few enough false positives. No setting is that depends on a single heartbeat.
-    pub fn meets_false_positives(&self, goals: &Goals) -> bool {
+    pub(crate) fn meets_false_positives(&self, goals: &Goals) -> bool {
         self.heartbeats >= MIN_HEARTBEATS
             && self.false_positives.high < goals.false_positives.unwrap_or(FalsePositivesGoal::NONE).limit
     }
 
     /// Whether it is shown to meet all goals.
-    pub fn meets(&self, goals: &Goals) -> bool {
+    pub(crate) fn meets(&self, goals: &Goals) -> bool {
         self.meets_detection(goals) && self.meets_false_positives(goals)
     }
 }
@@ -94,7 +93,7 @@ const MIN_HEARTBEATS: usize = 2;
 const MAX_SIMULATIONS: usize = 4;
 
 /// A search.
-pub struct Tuner {
+pub(crate) struct Tuner {
     settings: Settings,
     goals: Goals,
     disturbances: Disturbances,
@@ -138,7 +137,7 @@ impl Trial {
 
 impl Tuner {
     /// Prepares a search. Without a goal for the detection time, the interval stays as it is.
-    pub fn new(mut settings: Settings, goals: Goals) -> Tuner {
+    pub(crate) fn new(mut settings: Settings, goals: Goals) -> Tuner {
         match goals.detection.map(|goal| goal.limit.seconds()) {
             // A parameter can be a multiple of the interval.
             Some(limit) => settings.intervals.narrow(limit / 100.0, 2.0 * limit),
@@ -156,10 +155,10 @@ impl Tuner {
     }
 
     /// Searches. `simulate` returns all runs of a scenario. It is only called where a formula is missing.
-    pub fn search<E: From<RunnerError>>(
+    pub(crate) fn search(
         mut self,
-        mut simulate: impl FnMut(Scenario) -> Result<Vec<RunRecord>, E>,
-    ) -> Result<Tuning, E> {
+        mut simulate: impl FnMut(Scenario) -> Result<Vec<RunRecord>, Error>,
+    ) -> Result<Tuning, Error> {
         let mut trial = self.choose()?;
         let current = &self.settings.current;
         if detection::has_formula(current) && !self.needs_own_faults() {
@@ -218,11 +217,12 @@ impl Tuner {
     }
 
     /// The recommendation, or what comes nearest.
-    fn choose(&self) -> Result<Rc<Trial>, RunnerError> {
+    fn choose(&self) -> Result<Rc<Trial>, Error> {
         let chosen = self.recommend(&self.disturbances).or_else(|| self.safest()).or_else(|| self.fastest());
         chosen.ok_or_else(|| {
-            let unknown = || "error: the timeout of this detector is unknown\n  = change its keys".to_owned();
-            RunnerError::Invalid(self.settings.at(0, 0).err().unwrap_or_else(unknown))
+            let unknown =
+                || Error::invalid("the timeout of this detector is unknown").with_help("change its keys");
+            self.settings.at(0, 0).err().unwrap_or_else(unknown)
         })
     }
 
@@ -373,14 +373,14 @@ impl Tuner {
     }
 
     /// The scenario whose runs judge a setting.
-    fn experiment(&self, trial: &Trial) -> Result<Scenario, RunnerError> {
+    fn experiment(&self, trial: &Trial) -> Result<Scenario, Error> {
         let Setting { assignments, scenario } = &trial.setting;
         let mut changes = assignments.clone();
         if !self.needs_own_faults() {
             let expected = (trial.detection.high + trial.watch.gap) * self.correction.max(1.0);
             changes.extend(detection::crash_experiment(scenario, &self.detection_goal(), expected));
         }
-        self.settings.read(&self.settings.document, &changes).map_err(RunnerError::Invalid)
+        self.settings.read(&self.settings.document, &changes)
     }
 
     /// A candidate with what its runs show.
@@ -417,7 +417,7 @@ impl Tuner {
     }
 
     /// Adds the alternatives that explain a choice.
-    fn explain(&self, trial: &Trial, chosen: Candidate) -> Result<Tuning, RunnerError> {
+    fn explain(&self, trial: &Trial, chosen: Candidate) -> Result<Tuning, Error> {
         let Tuner { settings, disturbances, .. } = self;
         let candidate = |trial: Rc<Trial>| self.candidate(&trial, disturbances);
         let is_safe = self.is_safe(trial, disturbances);
@@ -444,9 +444,7 @@ impl Tuner {
         let elsewhere = |name| Some((name, self.rate(trial, &self.built_in(name)?).value));
         Ok(Tuning {
             goals: self.goals,
-            scenario: settings
-                .read(&settings.document, &trial.setting.assignments)
-                .map_err(RunnerError::Invalid)?,
+            scenario: settings.read(&settings.document, &trial.setting.assignments)?,
             current: current.map(Rc::new).map(candidate),
             cheaper: cheaper.filter(|_| is_safe).cloned().map(candidate),
             slower: slower.flatten().map(candidate),

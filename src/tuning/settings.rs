@@ -1,27 +1,29 @@
 //! The values that a search tries: one key for the interval, and one for the timeout.
 
-use crate::config::{Document, InputFiles, printable};
+use crate::config::{Assignment, Document, InputFiles};
 use crate::detectors::{TimeoutKey, in_one_unit};
+use crate::error::{Error, printable};
 use crate::scenario::{ParameterRole, Scenario};
 use crate::topologies::DetectionModel;
 use crate::units::numbers::precise_number;
 use crate::units::time::Span;
 
 /// A scenario with all its possible intervals and timeouts.
-pub struct Settings {
+#[derive(Clone)]
+pub(crate) struct Settings {
     /// The scenario as it is.
-    pub(super) current: Scenario,
-    pub(super) document: Document,
+    pub(crate) current: Scenario,
+    pub(crate) document: Document,
     /// The same without conditions, whose logs take long to read.
     cluster: Document,
-    pub(super) files: InputFiles,
-    pub(super) intervals: Axis,
-    pub(super) timeouts: Axis,
+    pub(crate) files: InputFiles,
+    pub(crate) intervals: Axis,
+    pub(crate) timeouts: Axis,
 }
 
 /// An interval and a timeout.
 #[derive(Clone, Debug)]
-pub struct Setting {
+pub(crate) struct Setting {
     /// The changes to the scenario, as for `--set`.
     pub assignments: Vec<String>,
     /// The scenario with these changes, but without its conditions.
@@ -29,7 +31,8 @@ pub struct Setting {
 }
 
 /// The values of one key.
-pub(super) struct Axis {
+#[derive(Clone)]
+pub(crate) struct Axis {
     key: String,
     /// The seconds for which the number 1 stands, if the values are durations.
     unit: Option<f64>,
@@ -45,7 +48,7 @@ const ELECTION_TIMEOUT: &str = "topology.election_timeout";
 
 impl Settings {
     /// The parameters of the system if the scenario has any, or else its own keys.
-    pub fn of(document: Document, files: InputFiles) -> Result<Settings, String> {
+    pub(crate) fn of(document: Document, files: InputFiles) -> Result<Settings, Error> {
         let current = Scenario::read(&document, files.clone())?;
         let of_parameter = |role| {
             let parameter =
@@ -71,7 +74,7 @@ impl Settings {
     }
 
     /// Does not vary the interval or the timeout, if this key sets it.
-    pub fn keep(&mut self, key: &str) {
+    pub(crate) fn keep(&mut self, key: &str) {
         if [&*self.intervals.key, "topology.interval"].contains(&key) {
             self.intervals.values.clear();
         } else if [&*self.timeouts.key, "detector.timeout", "detector.misses"].contains(&key) {
@@ -83,13 +86,13 @@ impl Settings {
     }
 
     /// Tries only these values: `KEY=1s..5s` or `KEY=2,3,5`. Any other key than the interval replaces the timeout.
-    pub fn restrict(&mut self, argument: &str) -> Result<(), String> {
+    pub(crate) fn restrict(&mut self, choice: &Assignment) -> Result<(), Error> {
         let error = |reason: &str| {
             let help =
                 "write a range such as topology.interval=1s..5s, or a list such as detector.misses=2,3,5";
-            format!("error: --over {}: {reason}\n  = {help}", printable(argument))
+            Error::invalid(format!("--over {}: {reason}", printable(&choice.to_string()))).with_help(help)
         };
-        let (key, values) = argument.split_once('=').ok_or_else(|| error("the values are missing"))?;
+        let Assignment { key, value: values } = choice;
         let (key, range) = (key.trim(), values.split_once(".."));
         let words: Vec<&str> = range.map_or(values.split(',').collect(), |(low, high)| vec![low, high]);
         let is_interval = [&*self.intervals.key, "topology.interval"].contains(&key);
@@ -113,7 +116,7 @@ impl Settings {
             (_, Ok(span), Some(_)) => Ok(rounded(span.seconds())),
             _ => Err(error(&format!("`{}` is not a value of {}", printable(word), printable(key)))),
         };
-        let mut numbers = words.iter().map(number).collect::<Result<Vec<f64>, String>>()?;
+        let mut numbers = words.iter().map(number).collect::<Result<Vec<f64>, Error>>()?;
         numbers.sort_unstable_by(f64::total_cmp);
         if range.is_some() {
             let within = numbers[0]..numbers[1];
@@ -125,7 +128,7 @@ impl Settings {
     }
 
     /// The setting with the values at these positions. It is an error if the system refuses them.
-    pub(super) fn at(&self, interval: usize, timeout: usize) -> Result<Setting, String> {
+    pub(crate) fn at(&self, interval: usize, timeout: usize) -> Result<Setting, Error> {
         let (interval, timeout) = (self.intervals.values.get(interval), self.timeouts.values.get(timeout));
         let mut assignments: Vec<String> =
             interval.iter().map(|value| self.intervals.assignment(**value)).collect();
@@ -159,7 +162,7 @@ impl Settings {
     }
 
     /// Reads a document with changes.
-    pub(super) fn read(&self, document: &Document, assignments: &[String]) -> Result<Scenario, String> {
+    pub(crate) fn read(&self, document: &Document, assignments: &[String]) -> Result<Scenario, Error> {
         let mut document = document.clone();
         assignments.iter().try_for_each(|assignment| document.set(assignment))?;
         Scenario::read(&document, self.files.clone())
@@ -193,7 +196,7 @@ impl Axis {
     }
 
     /// Keeps the durations in this range, and the nearest one if there is none. Those of the user all stay.
-    pub(super) fn narrow(&mut self, low: f64, high: f64) {
+    pub(crate) fn narrow(&mut self, low: f64, high: f64) {
         if let (false, Some(first), Some(last)) =
             (self.is_chosen || self.unit.is_none(), self.values.first(), self.values.last())
         {
@@ -203,14 +206,14 @@ impl Axis {
     }
 
     /// Keeps the value of the scenario, unless the user has chosen others.
-    pub(super) fn keep_current(&mut self) {
+    pub(crate) fn keep_current(&mut self) {
         if !self.is_chosen {
             self.values.clear();
         }
     }
 
     /// The number of positions.
-    pub(super) fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.values.len().max(1)
     }
 

@@ -2,7 +2,6 @@ use std::path::Path;
 
 use super::*;
 use crate::config::Document;
-use crate::runner::RunnerError;
 
 /// Tunes 60 nodes for less than one false positive a month. Their log of 12 hours has these single losses and events.
 fn tune(detect: &str, single_losses: u32, events: &[(&str, u32, f64)]) -> Tuning {
@@ -18,11 +17,8 @@ fn tune(detect: &str, single_losses: u32, events: &[(&str, u32, f64)]) -> Tuning
     );
     let settings = Settings::of(Document::parse("test", &text).expect("TOML"), Path::new("").into())
         .expect("it is valid");
-    let goals = Goals {
-        detection: DetectionGoal::read(detect).ok(),
-        false_positives: FalsePositivesGoal::read("1/month").ok(),
-    };
-    Tuner::new(settings, goals).search::<RunnerError>(|_| panic!("there is a formula")).expect("a result")
+    let goals = Goals { detection: detect.parse().ok(), false_positives: "1/month".parse().ok() };
+    Tuner::new(settings, goals).search(|_| panic!("there is a formula")).expect("a result")
 }
 
 fn setting(candidate: &Candidate) -> [f64; 2] {

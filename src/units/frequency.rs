@@ -7,7 +7,7 @@ use super::time::Span;
 
 /// A number of events per unit of time.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Frequency {
+pub(crate) struct Frequency {
     count: f64,
     /// An index into [`UNITS`].
     unit: usize,
@@ -23,10 +23,10 @@ const UNITS: [(&str, &[&str], Span); 4] = [
 
 impl Frequency {
     /// A rate of zero.
-    pub const NONE: Frequency = Frequency { count: 0.0, unit: 0 };
+    pub(crate) const NONE: Frequency = Frequency { count: 0.0, unit: 0 };
 
     /// The time between two events, rounded to the nearest nanosecond. `None` if the rate is zero.
-    pub fn interval(self) -> Option<Span> {
+    pub(crate) fn interval(self) -> Option<Span> {
         let (_, _, unit) = UNITS[self.unit];
         (self.count > 0.0).then(|| Span::from_seconds(unit.seconds() / self.count))
     }
@@ -46,7 +46,7 @@ impl serde::Serialize for Frequency {
 
 /// Why a text is not a valid rate. The message says what to write instead.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ParseFrequencyError {
+pub(crate) enum ParseFrequencyError {
     /// The text is not a number, a slash and a unit.
     InvalidFormat(String),
     /// The unit is not one of s, m, h, d.

@@ -3,7 +3,7 @@
 use crate::units::time::Span;
 
 /// Sorts items by a number, lowest first. Equal items keep their order.
-pub fn sort_by_number<T>(items: &mut [T], number: impl Fn(&T) -> f64) {
+pub(crate) fn sort_by_number<T>(items: &mut [T], number: impl Fn(&T) -> f64) {
     // Integers in the order of `f64::total_cmp`. With one type of key, the sort is compiled only once.
     items.sort_by_cached_key(|item| match number(item) {
         negative if negative.is_sign_negative() => !negative.to_bits(),
@@ -12,19 +12,19 @@ pub fn sort_by_number<T>(items: &mut [T], number: impl Fn(&T) -> f64) {
 }
 
 /// Formats a number for files: nine significant digits, no exponent. Infinity and NaN give an empty text.
-pub fn precise_number(value: f64) -> String {
+pub(crate) fn precise_number(value: f64) -> String {
     if value.is_finite() { round_to_digits(value, 9) } else { String::new() }
 }
 
 /// Formats a duration in seconds with all nanoseconds. Nine digits would not distinguish the times of a long run.
-pub fn exact_seconds(span: Span) -> String {
+pub(crate) fn exact_seconds(span: Span) -> String {
     const NANOS: u64 = Span::SECOND.nanos();
     let text = format!("{}.{:09}", span.nanos() / NANOS, span.nanos() % NANOS);
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }
 
 /// Formats a number for people, with four significant digits.
-pub fn format_number(value: f64) -> String {
+pub(crate) fn format_number(value: f64) -> String {
     if value == f64::INFINITY {
         return "∞".to_owned();
     }
@@ -40,7 +40,7 @@ pub fn short_number(value: f64) -> String {
 }
 
 /// Formats a duration in seconds for a sentence: `250 ms`, `12.6 s`, `5.5 min`, `3 h`, or `never` for infinity.
-pub fn short_duration(seconds: f64) -> String {
+pub(crate) fn short_duration(seconds: f64) -> String {
     match seconds.abs() {
         f64::INFINITY => "never".to_owned(),
         180.0..10_800.0 => format!("{} min", short_number(seconds / 60.0)),
@@ -50,30 +50,30 @@ pub fn short_duration(seconds: f64) -> String {
 }
 
 /// Formats a share of one: `3.1 %`.
-pub fn percent(share: f64) -> String {
+pub(crate) fn percent(share: f64) -> String {
     format!("{} %", short_number(share * 100.0))
 }
 
 /// Formats bytes per second: `13 kB/s`.
-pub fn byte_rate(bytes_per_s: f64) -> String {
+pub(crate) fn byte_rate(bytes_per_s: f64) -> String {
     let units = [(1e9, "GB"), (1e6, "MB"), (1e3, "kB")];
     let (size, unit) = units.into_iter().find(|(size, _)| bytes_per_s >= *size).unwrap_or((1.0, "B"));
     format!("{} {unit}/s", short_number(bytes_per_s / size))
 }
 
 /// A number with a noun: `1 run`, `3 runs`, `2 crashes`.
-pub fn counted(count: f64, noun: &str) -> String {
+pub(crate) fn counted(count: f64, noun: &str) -> String {
     let plural = if noun.ends_with("sh") { "es" } else { "s" };
     format!("{} {noun}{}", format_number(count), if count == 1.0 { "" } else { plural })
 }
 
 /// A rate in words: `3.2 times a day`, `once in 8 months`.
-pub fn how_often(per_day: f64) -> String {
+pub(crate) fn how_often(per_day: f64) -> String {
     rate_text(per_day, round_to_two_digits, round_to_two_digits)
 }
 
 /// An upper limit of a rate in words: `less than once in 8 months`. Rounding never lowers the limit.
-pub fn how_often_at_most(per_day: f64) -> String {
+pub(crate) fn how_often_at_most(per_day: f64) -> String {
     let rounded_down = |periods: f64| {
         let step = libm::pow(10.0, libm::log10(periods).floor() - 1.0).max(1.0);
         (periods / step).floor() * step
@@ -107,7 +107,7 @@ pub fn round_to_two_digits(value: f64) -> f64 {
 }
 
 /// Formats a duration for people, in the unit that fits: `250 us`, `50 ms`, `12.6 s`.
-pub fn format_seconds(value: f64) -> String {
+pub(crate) fn format_seconds(value: f64) -> String {
     let magnitude = value.abs();
     if magnitude == 0.0 || magnitude == f64::INFINITY {
         format!("{} s", format_number(value))
@@ -122,7 +122,7 @@ pub fn format_seconds(value: f64) -> String {
 
 /// Formats durations in one common unit, which is returned with them. The precision is such that a difference of `step`
 /// is visible.
-pub fn format_seconds_in_one_unit<const N: usize>(
+pub(crate) fn format_seconds_in_one_unit<const N: usize>(
     values: [f64; N],
     step: f64,
 ) -> ([String; N], &'static str) {
@@ -137,7 +137,7 @@ pub fn format_seconds_in_one_unit<const N: usize>(
 }
 
 /// Formats a ratio so that a difference of `step` is visible, with at least two significant digits.
-pub fn format_ratio(value: f64, step: f64) -> String {
+pub(crate) fn format_ratio(value: f64, step: f64) -> String {
     if value == f64::INFINITY {
         return format_number(value);
     }
@@ -193,6 +193,36 @@ fn group_thousands(text: &str) -> String {
         out.push_str(rest);
     }
     out
+}
+
+/// Formats a number of bytes with a unit: `2.5 GB`.
+pub(crate) fn format_bytes(bytes: f64) -> String {
+    let (mut amount, mut units) = (bytes, ["bytes", "KB", "MB", "GB", "TB", "PB"].iter());
+    let mut unit = units.next();
+    while amount >= 1000.0 {
+        let Some(larger) = units.next() else { break };
+        unit = Some(larger);
+        amount /= 1000.0;
+    }
+    let unit = unit.copied().unwrap_or_default();
+    if amount >= 100.0 || unit == "bytes" {
+        format!("{amount:.0} {unit}")
+    } else {
+        format!("{amount:.1} {unit}")
+    }
+}
+
+/// A rounded duration, for estimates.
+pub(crate) fn rough_duration(seconds: f64) -> String {
+    if seconds < 1.0 {
+        "less than a second".to_owned()
+    } else if seconds < 120.0 {
+        format!("{seconds:.0} s")
+    } else if seconds < 7200.0 {
+        format!("{:.0} minutes", seconds / 60.0)
+    } else {
+        format!("{:.0} hours", seconds / 3600.0)
+    }
 }
 
 #[cfg(test)]

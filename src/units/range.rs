@@ -19,7 +19,7 @@ impl<T: Serialize> Serialize for MinMax<T> {
 
 /// A period of time, by default in seconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct TimeRange<T = f64> {
+pub(crate) struct TimeRange<T = f64> {
     /// Its start.
     pub from: T,
     /// Its end.

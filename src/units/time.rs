@@ -39,22 +39,22 @@ impl Time {
 
     /// The number of the second that this time is in.
     #[inline]
-    pub const fn second(self) -> u64 {
+    pub(crate) const fn second(self) -> u64 {
         self.0 / Span::SECOND.0
     }
 
     /// The duration from the start to this time.
-    pub const fn since_start(self) -> Span {
+    pub(crate) const fn since_start(self) -> Span {
         Span(self.0)
     }
 
     /// The next nanosecond. Deadlines are inclusive, so this is the first time at which one has passed.
-    pub const fn just_after(self) -> Time {
+    pub(crate) const fn just_after(self) -> Time {
         Time(self.0.saturating_add(1))
     }
 
     /// The previous nanosecond, but never before the start.
-    pub const fn just_before(self) -> Time {
+    pub(crate) const fn just_before(self) -> Time {
         Time(self.0.saturating_sub(1))
     }
 
@@ -68,11 +68,11 @@ impl Span {
     /// Zero.
     pub const ZERO: Span = Span(0);
     /// One nanosecond, the resolution of simulated time.
-    pub const NANOSECOND: Span = Span(1);
+    pub(crate) const NANOSECOND: Span = Span(1);
     /// One second.
-    pub const SECOND: Span = Span(1_000_000_000);
+    pub(crate) const SECOND: Span = Span(1_000_000_000);
     /// The longest duration that a scenario can contain: ten years. Sums of such durations cannot overflow.
-    pub const LONGEST: Span = Span(10 * 365 * 86_400 * 1_000_000_000);
+    pub(crate) const LONGEST: Span = Span(10 * 365 * 86_400 * 1_000_000_000);
 
     /// A duration in nanoseconds.
     pub const fn from_nanos(nanos: u64) -> Span {
@@ -121,7 +121,7 @@ impl Span {
 
     /// The real duration while a clock that runs at speed `rate` measures this one. It is at least one
     /// nanosecond, unless the duration is zero.
-    pub fn at_rate(self, rate: f64) -> Span {
+    pub(crate) fn at_rate(self, rate: f64) -> Span {
         if rate == 1.0 || self == Span::ZERO {
             return self;
         }
@@ -131,7 +131,7 @@ impl Span {
 
     /// Multiplies by a number from 0 to 1.
     #[inline]
-    pub fn fraction(self, fraction: f64) -> Span {
+    pub(crate) fn fraction(self, fraction: f64) -> Span {
         Span(to_integer(self.0 as i64 as f64 * fraction, u64::MAX))
     }
 }

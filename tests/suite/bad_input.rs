@@ -35,9 +35,7 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-use hbsim::config::Document;
-use hbsim::scenario::Scenario;
-use hbsim::sweep::Sweep;
+use hbsim::internals::{Document, Scenario, Sweep};
 
 use crate::golden::{difference, must_all_agree};
 use crate::program::{ProgramOutput, project, run, scratch, utf8, with_memory_limit};
@@ -85,7 +83,7 @@ fn errors_of(name: &str, text: &str) -> String {
         let sweep = Sweep::extract(&mut document, &[], &[])?;
         sweep.cells(&document, &folder.into()).try_for_each(|cell| cell.map(drop))
     });
-    result.err().unwrap_or_else(|| panic!("{name} is accepted")) + "\n"
+    format!("error: {}\n", result.err().unwrap_or_else(|| panic!("{name} is accepted")))
 }
 
 /// Runs hbsim with invalid input. It must exit with 2, quickly, with a readable message and no other output.

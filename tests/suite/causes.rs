@@ -16,12 +16,7 @@ mod start_up;
 
 use std::path::Path;
 
-use hbsim::config::Document;
-use hbsim::engine::outcome::run_outcome::{Cause, WrongOpinion};
-use hbsim::engine::simulation::RunControl;
-use hbsim::metrics::RunRecord;
-use hbsim::runner::ScenarioRunner;
-use hbsim::scenario::Scenario;
+use hbsim::internals::{Cause, Document, RunControl, RunRecord, Scenario, ScenarioRunner, WrongOpinion};
 
 /// A scenario and the wrong opinions in it.
 struct Case {

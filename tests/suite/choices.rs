@@ -1,6 +1,6 @@
 //! Random choices for generated scenarios.
 
-use hbsim::engine::rng::{Random, RandomPurpose, RandomStreams};
+use hbsim::internals::{Random, RandomPurpose, RandomStreams};
 
 /// The choices for one scenario.
 pub(crate) struct Choices(Random);

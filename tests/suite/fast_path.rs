@@ -3,18 +3,17 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use hbsim::config::{Document, FileLoader};
-use hbsim::engine::rng::{Random, RandomPurpose, RandomStreams};
-use hbsim::engine::simulation::{EngineOutput, RunControl};
-use hbsim::runner::ScenarioRunner;
-use hbsim::scenario::{Scenario, built_in};
+use hbsim::internals::{
+    Document, EngineOutput, FileLoader, Random, RandomPurpose, RandomStreams, RunControl, Scenario,
+    ScenarioRunner, built_in, is_plausible,
+};
 
 use crate::shared_traffic::DETECTORS;
 
 /// Simulates with and without the fast path, and compares the results. Returns those of the fast path.
 fn compare_both_ways(scenario: &Scenario, description: &str) -> EngineOutput {
-    let [fast, slow] = [false, true].map(|no_fast_path| {
-        let control = RunControl { no_fast_path, ..RunControl::default() };
+    let [fast, slow] = [true, false].map(|is_used| {
+        let control = RunControl::default().with_fast_path(is_used);
         ScenarioRunner { scenario, by_second: true }.simulate(0, None, &control).expect("nothing stops it")
     });
     assert_eq!(slow.counted_messages, 0);
@@ -158,6 +157,8 @@ fn compare_random_scenarios(numbers: Range<u64>) {
     for (number, topology) in numbers.zip(TOPOLOGIES.iter().cycle()) {
         let (scenario, text) = random_scenario(number, topology);
         let result = compare_both_ways(&scenario, &format!("number {number}\n{text}"));
+        let record = ScenarioRunner { scenario: &scenario, by_second: false }.run(0, &RunControl::default());
+        assert!(is_plausible(&record.expect("nothing stops it"), &scenario), "a journal would reject {text}");
         let faults = scenario.faults.iter().map(|fault| fault.kind());
         for feature in faults.chain([topology, scenario.detector.kind.kind()]) {
             let (counted, wrong_opinions) = totals.entry(feature).or_default();

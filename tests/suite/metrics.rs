@@ -1,13 +1,8 @@
 //! Metrics and goals mean what `docs/metrics.md` says, in cases whose results can be derived by hand.
 
-use std::path::Path;
+use hbsim::{Metric, ScenarioInput, Summary};
 
-use hbsim::Simulation;
-use hbsim::config::Document;
-use hbsim::metrics::Metric;
-use hbsim::output::Summary;
-use hbsim::scenario::Scenario;
-
+use crate::library::summary_with;
 use crate::program::{hbsim_ok, hbsim_with_input};
 
 /// Heartbeats are sent at whole seconds and take 1 ms.
@@ -21,9 +16,7 @@ detector = { kind = 'timeout', timeout = '3s' }
 const EARLY_CRASH: &str = "{kind='crash',nodes='n0',at='10.5s'}";
 
 fn simulate(settings: &[&str]) -> Summary {
-    let mut document = Document::parse("test", SCENARIO).expect("it is TOML");
-    settings.iter().for_each(|setting| document.set(setting).expect("the setting is valid"));
-    Simulation::new(&Scenario::read(&document, Path::new("")).unwrap_or_else(|error| panic!("{error}"))).run()
+    summary_with(ScenarioInput::new("test", SCENARIO), settings)
 }
 
 fn value(summary: &Summary, metric: Metric) -> f64 {

@@ -3,17 +3,12 @@
 //! `HBSIM_REWRITE_PAGES=1 cargo test --release recommendations -- --ignored` writes the table in `docs/recommendations.md`.
 
 use std::fs;
-use std::path::Path;
 
-use hbsim::Simulation;
-use hbsim::config::Document;
-use hbsim::metrics::Metric;
-use hbsim::scenario::{Scenario, built_in, use_conditions_file};
-use hbsim::tuning::Bounds;
-use hbsim::units::numbers::{round_to_two_digits, short_number};
-use hbsim::units::time::Span;
+use hbsim::internals::{Bounds, built_in, round_to_two_digits, short_number};
+use hbsim::{ConditionsInput, InputFile, Metric, ScenarioInput, Span};
 use serde_json::Value;
 
+use crate::library::summary_with;
 use crate::program::{hbsim, hbsim_with_input, project};
 
 const MONTH_S: f64 = 30.0 * 86_400.0;
@@ -24,11 +19,9 @@ fn number(value: &Value) -> f64 {
 
 /// Simulates a system in conditions with changes, and returns a metric.
 fn simulate(system: &str, conditions: &str, changes: &[String], metric: Metric) -> Bounds {
-    let mut document = Document::parse(system, built_in::find(system).expect("a system").text).expect("TOML");
-    use_conditions_file(&mut document, "conditions", conditions).expect("TOML");
-    changes.iter().for_each(|change| document.set(change).expect("a valid change"));
-    let scenario = Scenario::read(&document, Path::new("")).unwrap_or_else(|error| panic!("{error}"));
-    Simulation::new(&scenario).run().estimate(metric).into()
+    let mut scenario = ScenarioInput::built_in(system).expect("a system");
+    scenario.conditions = Some(ConditionsInput::File(InputFile::new("conditions", conditions)));
+    summary_with(scenario, changes).estimate(metric).into()
 }
 
 /// The false positives of a system in ten runs of this length.

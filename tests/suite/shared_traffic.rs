@@ -7,13 +7,9 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
-use hbsim::config::{Document, FileLoader};
-use hbsim::engine::outcome::run_outcome::Cause;
-use hbsim::engine::simulation::RunControl;
-use hbsim::metrics::RunRecord;
-use hbsim::runner::{ScenarioRunner, run_together};
-use hbsim::scenario::Scenario;
-use hbsim::scenario::built_in;
+use hbsim::internals::{
+    Cause, Document, FileLoader, RunControl, RunRecord, Scenario, ScenarioRunner, built_in, run_together,
+};
 
 use crate::program::project;
 
@@ -137,7 +133,7 @@ fn read_scenario(
     text: &str,
     loader: impl Into<FileLoader>,
     sets: &[String],
-) -> Result<Scenario, String> {
+) -> Result<Scenario, hbsim::Error> {
     let mut document = Document::parse(name, text)?;
     for set in sets {
         document.set(set)?;
@@ -176,7 +172,7 @@ impl Totals {
     fn compare(&mut self, name: &str, scenarios: &[Scenario]) {
         let group: Vec<&Scenario> = scenarios.iter().collect();
         assert!(scenarios.iter().all(|other| scenarios[0].shares_traffic_with(other)), "{name}");
-        let shared = run_together(&group, false, 1, &RunControl::default()).expect("nothing stops it");
+        let shared = run_together(&group, None, false, 1, &RunControl::default()).expect("nothing stops it");
         assert_eq!(shared.len(), scenarios.len());
         for (scenario, shared) in scenarios.iter().zip(&shared) {
             let runner = ScenarioRunner { scenario, by_second: false };

@@ -18,8 +18,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
-use hbsim::engine::rng::mix;
-use hbsim::runner::Journal;
+use hbsim::internals::{Experiment, Journal, mix};
 
 use crate::program::{ProgramOutput, command, run, scratch};
 
@@ -108,7 +107,7 @@ impl TestFolder {
 
     /// The number of undamaged runs in a journal, or 0 if it does not exist.
     fn runs(&self, journal: &str) -> usize {
-        let journal = Journal::read(&self.path(journal)).ok().flatten();
+        let journal = Journal::read::<Experiment>(&self.path(journal)).ok().flatten();
         journal.map_or(0, |(_, _, journal)| journal.runs().len())
     }
 

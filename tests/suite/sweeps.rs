@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use hbsim::config::Document;
-use hbsim::sweep::Sweep;
+use hbsim::internals::{Document, Sweep};
 
 use crate::program::{hbsim, hbsim_ok, project, shows};
 

@@ -6,14 +6,10 @@
 use std::fmt::Write as _;
 use std::fs;
 
-use hbsim::config::Document;
-use hbsim::engine::outcome::run_outcome::CrashRecord;
-use hbsim::engine::simulation::RunControl;
-use hbsim::runner::ScenarioRunner;
-use hbsim::scenario::Scenario;
-use hbsim::scenario::built_in;
-use hbsim::theory::{PredictedValue, Prediction};
-use hbsim::units::time::Span;
+use hbsim::Span;
+use hbsim::internals::{
+    CrashRecord, Document, PredictedValue, Prediction, RunControl, Scenario, ScenarioRunner, built_in,
+};
 
 use crate::golden;
 use crate::program::project;

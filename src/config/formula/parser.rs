@@ -7,7 +7,8 @@ use std::ops::Range;
 use super::tokens::{Token, tokenize};
 use super::value::FormulaValue;
 use super::{Expression, ExpressionKind, FUNCTIONS, Formula, FormulaError, FormulaPath};
-use crate::config::{Value, parse_path, printable};
+use crate::config::{Value, parse_path};
+use crate::error::printable;
 
 /// The maximum depth of nested parentheses and `not`s.
 const MAX_DEPTH: usize = 64;

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::value::FormulaValue;
 use super::{FUNCTIONS, FormulaError};
-use crate::config::printable;
+use crate::error::printable;
 use crate::units::time::Span;
 
 /// A token of a condition.

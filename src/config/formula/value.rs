@@ -1,6 +1,7 @@
 //! The values in a condition: numbers, durations, texts and booleans.
 
-use crate::config::{ValueKind, printable};
+use crate::config::ValueKind;
+use crate::error::printable;
 use crate::units::time::Span;
 
 /// A value in a condition.

@@ -1,7 +1,8 @@
 //! When the timeout is raised and lowered, and how often by chance.
 
 use super::*;
-use crate::config::{Diagnostics, Document, FileLoader, Table, read_table};
+use crate::config::{Document, FileLoader, Table, read_table};
+use crate::error::{Diagnostics};
 use crate::engine::rng::{RandomPurpose, RandomStreams};
 use crate::engine::traits::Latency;
 use crate::latencies::LatencyDistribution;

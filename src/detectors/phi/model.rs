@@ -5,7 +5,7 @@ use core::f64::consts::LN_10;
 use serde::{Deserialize, Serialize};
 
 use crate::config::Keyword;
-use crate::statistics::special::{log_normal_tail, normal_quantile_of_depth};
+use crate::statistics::special::{normal_quantile_of_depth};
 
 /// How the intervals between heartbeats are assumed to be distributed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,32 +27,14 @@ impl Keyword for Model {}
 
 impl Model {
     /// Whether it uses the standard deviation of the intervals.
-    pub fn has_deviation(self) -> bool {
+    pub(crate) fn has_deviation(self) -> bool {
         self != Model::Exponential
     }
 
-    /// φ after a silence of `silence`, in the same unit as `mean` and `deviation`.
-    pub fn phi(self, silence: f64, mean: f64, deviation: f64) -> f64 {
-        if self == Model::Exponential {
-            return silence / (mean * LN_10);
-        }
-        if deviation == 0.0 {
-            return if silence > mean { f64::INFINITY } else { 0.0 };
-        }
-        let y = (silence - mean) / deviation;
-        match self {
-            Model::Normal => -log_normal_tail(y) / LN_10,
-            _ => {
-                // ln(1 + exp(exponent)) without overflow.
-                let exponent = logistic_exponent(y).0;
-                (exponent.max(0.0) + libm::log1p(libm::exp(-exponent.abs()))) / LN_10
-            }
-        }
-    }
 
     /// How many standard deviations after the mean φ reaches `threshold`; for `exponential`, how many means
     /// after the last heartbeat. Always finite.
-    pub fn factor(self, threshold: f64) -> f64 {
+    pub(crate) fn factor(self, threshold: f64) -> f64 {
         /// The cube of the result must fit into a double.
         const DEEPEST: f64 = 1e300;
         let depth = (threshold * LN_10).min(DEEPEST);

@@ -3,7 +3,8 @@
 use core::f64::consts::LN_10;
 
 use super::*;
-use crate::config::{Diagnostics, Document, Table, read_table};
+use crate::config::{Document, Table, read_table};
+use crate::error::{Diagnostics};
 
 /// The detector with these keys, where heartbeats come every second.
 pub(super) fn phi(keys: &str) -> Phi {

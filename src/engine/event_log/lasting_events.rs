@@ -117,7 +117,7 @@ impl LastingEvents {
 
 /// How long the effect of an event lasted.
 #[derive(Clone, Debug)]
-pub struct Period {
+pub(crate) struct Period {
     /// The event that started it.
     pub event: Event,
     /// When it started.
@@ -129,7 +129,7 @@ pub struct Period {
 impl RecordedEvents {
     /// How long faults, opinions, verdicts and roles lasted, ordered by start. `end` is the end of those that no
     /// event ends.
-    pub fn periods(&self, end: Time) -> Vec<Period> {
+    pub(crate) fn periods(&self, end: Time) -> Vec<Period> {
         let mut periods = Vec::new();
         let mut add = |TimedEvent { at, event }: TimedEvent, until: Time| {
             if at < until {

@@ -215,12 +215,12 @@ impl<M> ChannelsAndClocks<M> {
 
 impl<D: Detector> FailureDetector<D> {
     /// The speed of a node's clock; 1 is exact.
-    pub fn clock_rate(&self, node: NodeIndex) -> f64 {
+    pub(crate) fn clock_rate(&self, node: NodeIndex) -> f64 {
         self.adjustments.clock_rate(node)
     }
 
     /// Changes the speed of an observer's clock. Returns new check times for its subjects.
-    pub fn set_clock_rate(
+    pub(crate) fn set_clock_rate(
         &mut self,
         node_order: &NodeOrder,
         observer: NodeIndex,
@@ -242,7 +242,7 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// An observer resumes after a pause that began at `since`.
-    pub fn observer_resumed(&mut self, observer: NodeIndex, since: Time, now: Time) {
+    pub(crate) fn observer_resumed(&mut self, observer: NodeIndex, since: Time, now: Time) {
         let Some(guard) = self.policy.verdict.local_pause_guard.filter(|guard| now - since > guard.over)
         else {
             return;

@@ -9,7 +9,12 @@ use crate::units::time::{Span, Time};
 
 impl<D: Detector> FailureDetector<D> {
     /// Runs a check that was scheduled for now. Returns the time of the next one.
-    pub fn check_deadline(&mut self, node_order: &NodeOrder, pair: IndexPair, now: Time) -> Option<Time> {
+    pub(crate) fn check_deadline(
+        &mut self,
+        node_order: &NodeOrder,
+        pair: IndexPair,
+        now: Time,
+    ) -> Option<Time> {
         let slot = self.watched_pairs.slot(node_order, pair.observer, pair.subject);
         if slot.is_none() && !self.tables.is_untrusted(pair) {
             return None;
@@ -50,7 +55,7 @@ impl<D: Detector> FailureDetector<D> {
 
     /// The subjects that an observer must check after a pause, in the order of their ids. If it has missed a scan,
     /// that scan runs now and finds all deadlines that have passed, also in its table.
-    pub fn missed_checks(
+    pub(crate) fn missed_checks(
         &mut self,
         node_order: &NodeOrder,
         observer: NodeIndex,
@@ -133,7 +138,7 @@ impl<D: Detector> FailureDetector<D> {
 
     /// The connection to a subject that crashed at `crashed` was closed: the subject is suspected before its
     /// deadline. Returns when to check it again.
-    pub fn connection_closed(
+    pub(crate) fn connection_closed(
         &mut self,
         node_order: &NodeOrder,
         pair: IndexPair,

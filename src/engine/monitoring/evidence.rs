@@ -10,7 +10,7 @@ use crate::units::time::Time;
 
 impl<D: Detector> FailureDetector<D> {
     /// The topology's protocol declares a subject dead, instead of the detector.
-    pub fn declare_by_protocol(
+    pub(crate) fn declare_by_protocol(
         &mut self,
         node_order: &NodeOrder,
         pair: IndexPair,
@@ -22,7 +22,7 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// The topology's protocol suspects a subject, instead of the detector.
-    pub fn suspect_by_protocol(
+    pub(crate) fn suspect_by_protocol(
         &mut self,
         node_order: &NodeOrder,
         pair: IndexPair,
@@ -34,7 +34,7 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// A message was lost, blocked, dropped or delayed. It may explain why an observer suspects a subject.
-    pub fn message_missing(
+    pub(crate) fn message_missing(
         &mut self,
         node_order: &NodeOrder,
         from: NodeIndex,
@@ -55,7 +55,7 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// A node is paused and could not act at `due`.
-    pub fn action_delayed(&mut self, node: NodeIndex, due: Time) {
+    pub(crate) fn action_delayed(&mut self, node: NodeIndex, due: Time) {
         self.missing_messages.action_delayed(node, due);
     }
 

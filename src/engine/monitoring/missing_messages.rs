@@ -7,7 +7,7 @@ use crate::units::time::Time;
 
 /// Why a message did not arrive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum DropReason {
+pub(crate) enum DropReason {
     /// The network lost it.
     Lost,
     /// It waits in a receive queue, or was dropped because the queue was full.

@@ -35,7 +35,7 @@ pub enum AtDeadline {
 
 impl AtDeadline {
     /// The longest silence that is tolerated if the timeout is `span`.
-    pub fn longest_tolerated(self, span: Span) -> Span {
+    pub(crate) fn longest_tolerated(self, span: Span) -> Span {
         match self {
             AtDeadline::InTime => span,
             AtDeadline::Late => Span::from_nanos(span.nanos().saturating_sub(1)),
@@ -67,7 +67,7 @@ pub enum HeartbeatTimestamp {
 
 /// All rules by which observers suspect and declare nodes dead.
 #[derive(Clone, Debug)]
-pub struct MonitoringPolicy<D> {
+pub(crate) struct MonitoringPolicy<D> {
     /// Computes the deadline.
     pub detector: D,
     /// When deadlines are checked.
@@ -85,7 +85,7 @@ pub struct MonitoringPolicy<D> {
 }
 
 /// The first time `phase + k × width` that is not before `time`.
-pub fn grid_at_or_after(phase: Span, width: Span, time: Time) -> Time {
+pub(crate) fn grid_at_or_after(phase: Span, width: Span, time: Time) -> Time {
     let phase = Time::ZERO + phase;
     if time <= phase || time >= Time::AFTER_ANY_RUN {
         return time.max(phase);

@@ -7,7 +7,7 @@ use crate::units::time::{Span, Time};
 
 /// A pair and its slot, which is the same for all detectors.
 #[derive(Clone, Copy)]
-pub struct QuietPair {
+pub(crate) struct QuietPair {
     /// The observer and the subject.
     pub pair: IndexPair,
     slot: usize,
@@ -16,7 +16,7 @@ pub struct QuietPair {
 impl<D: Detector> FailureDetector<D> {
     /// The pair, if the opinion of the observer is settled. Either the subject is up and trusted, and a heartbeat only
     /// moves its deadline. Or it is down, and the observer no longer waits for it.
-    pub fn quiet_pair(
+    pub(crate) fn quiet_pair(
         &self,
         node_order: &NodeOrder,
         pair: IndexPair,
@@ -42,7 +42,7 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// The silence that is tolerated after every heartbeat, if earlier heartbeats do not matter.
-    pub fn fixed_timeout(&self) -> Option<Span> {
+    pub(crate) fn fixed_timeout(&self) -> Option<Span> {
         let detector = &self.policy.detector;
         detector.has_fixed_timeout().then(|| {
             let deadline = self.policy.at_deadline.deadline(detector.deadline(&detector.start(Time::ZERO)));
@@ -51,19 +51,19 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// Heartbeats that travel longer than this are ignored.
-    pub fn max_latency(&self) -> Span {
+    pub(crate) fn max_latency(&self) -> Span {
         self.policy.max_latency
     }
 
     /// The last moment at which the next heartbeat is in time.
     #[inline]
-    pub fn deadline_of(&self, QuietPair { slot, .. }: QuietPair) -> Time {
+    pub(crate) fn deadline_of(&self, QuietPair { slot, .. }: QuietPair) -> Time {
         self.policy.at_deadline.deadline(self.policy.detector.deadline(&self.subjects[slot].history))
     }
 
     /// A heartbeat will arrive in time. It may announce when the next one follows.
     #[inline]
-    pub fn heartbeat_counted(
+    pub(crate) fn heartbeat_counted(
         &mut self,
         QuietPair { pair, slot }: QuietPair,
         arrival: HeartbeatArrival,
@@ -79,14 +79,18 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// A dead subject will not reply to probes that time out at these times.
-    pub fn misses_counted(&mut self, QuietPair { pair, slot }: QuietPair, times: impl Iterator<Item = Time>) {
+    pub(crate) fn misses_counted(
+        &mut self,
+        QuietPair { pair, slot }: QuietPair,
+        times: impl Iterator<Item = Time>,
+    ) {
         let history = &mut self.subjects[slot].history;
         times.for_each(|since| self.policy.detector.reply_missed(history, since));
         self.reset_recovery(pair, Some(slot));
     }
 
     /// Cancels a check before the last counted heartbeat has `arrived`. Returns the time of a new check, if one is needed.
-    pub fn check_after_counting(
+    pub(crate) fn check_after_counting(
         &mut self,
         QuietPair { pair, slot }: QuietPair,
         arrived: Time,

@@ -39,9 +39,9 @@ struct VerdictQueue {
 }
 
 /// Bytes for each observer.
-pub const BYTES_PER_VERDICT_QUEUE: usize = size_of::<VerdictQueue>();
+pub(crate) const BYTES_PER_VERDICT_QUEUE: usize = size_of::<VerdictQueue>();
 /// Bytes for each queued death, in trees that are two thirds full.
-pub const BYTES_PER_QUEUED_VERDICT: usize = 2 * size_of::<(Time, NodeId)>() * 3 / 2;
+pub(crate) const BYTES_PER_QUEUED_VERDICT: usize = 2 * size_of::<(Time, NodeId)>() * 3 / 2;
 
 impl VerdictQueues {
     pub(super) fn new(limit: VerdictLimit, nodes: u32) -> VerdictQueues {
@@ -190,7 +190,7 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// Declares as many queued deaths as the limit permits now. The call was requested by a [`Notification`].
-    pub fn declare_deaths(&mut self, node_order: &NodeOrder, observer: NodeIndex, now: Time) {
+    pub(crate) fn declare_deaths(&mut self, node_order: &NodeOrder, observer: NodeIndex, now: Time) {
         if self.next_verdict(observer).is_none_or(|time| time > now) {
             return; // Replaced by another call.
         }

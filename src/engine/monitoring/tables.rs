@@ -89,12 +89,17 @@ impl<M> HeartbeatTables<M> {
 
 impl<D: Detector> FailureDetector<D> {
     /// Bytes for each entry of a table.
-    pub fn bytes_per_entry(detector: &D) -> usize {
+    pub(crate) fn bytes_per_entry(detector: &D) -> usize {
         HistoryRow::<D::History>::bytes_per_entry(detector.has_fixed_timeout())
     }
 
     /// A member starts to watch all others. Returns when to check its table.
-    pub fn watch_all(&mut self, node_order: &NodeOrder, observer: NodeIndex, now: Time) -> Option<Time> {
+    pub(crate) fn watch_all(
+        &mut self,
+        node_order: &NodeOrder,
+        observer: NodeIndex,
+        now: Time,
+    ) -> Option<Time> {
         let me = node_order.node_at(observer).index();
         let members = self.cluster.members;
         let table = self.tables.tables.get_mut(observer.as_usize())?;
@@ -116,7 +121,7 @@ impl<D: Detector> FailureDetector<D> {
     /// `first`. Returns the time of the next table check if it is earlier than the pending one. Calls
     /// `schedule_check` for suspected and dead subjects that need a check.
     #[inline]
-    pub fn heartbeats_received(
+    pub(crate) fn heartbeats_received(
         &mut self,
         node_order: &NodeOrder,
         observer: NodeIndex,
@@ -211,7 +216,7 @@ impl<D: Detector> FailureDetector<D> {
 
     /// Runs a table check that was scheduled for now. Returns the time of the next one. Calls
     /// `schedule_check` for subjects that are now suspected.
-    pub fn check_table(
+    pub(crate) fn check_table(
         &mut self,
         node_order: &NodeOrder,
         observer: NodeIndex,
@@ -259,7 +264,7 @@ impl<D: Detector> FailureDetector<D> {
     }
 
     /// The speed of an observer's clock has changed. Returns when to check its table, if it has one.
-    pub fn reschedule_table_check(&mut self, observer: NodeIndex, now: Time) -> Option<Time> {
+    pub(crate) fn reschedule_table_check(&mut self, observer: NodeIndex, now: Time) -> Option<Time> {
         self.tables.tables.get(observer.as_usize())?;
         self.schedule_earliest_table_check(observer, now)
     }

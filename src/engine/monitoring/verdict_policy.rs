@@ -11,7 +11,7 @@ use crate::units::time::Span;
 crate::table! {
     /// When a suspected node is declared dead, and when it is trusted again.
     #[derive(Copy, PartialEq)]
-    pub struct VerdictPolicy {
+    pub(crate) struct VerdictPolicy {
         /// How long a node must be suspected before it is declared dead.
         pub confirm_after: Span = default(Span::ZERO),
         /// How long the heartbeats of a dead node must have returned before it is trusted again.
@@ -28,7 +28,7 @@ crate::table! {
 
 impl VerdictPolicy {
     /// Declares a suspected node dead at once, and trusts it again after one heartbeat.
-    pub const IMMEDIATE: VerdictPolicy = VerdictPolicy {
+    pub(crate) const IMMEDIATE: VerdictPolicy = VerdictPolicy {
         confirm_after: Span::ZERO,
         probation: Span::ZERO,
         successes: 1,
@@ -37,7 +37,7 @@ impl VerdictPolicy {
     };
 
     /// Whether a dead node needs more than one heartbeat to be trusted again.
-    pub fn requires_recovery(&self) -> bool {
+    pub(crate) fn requires_recovery(&self) -> bool {
         self.successes > 1 || self.probation > Span::ZERO
     }
 }
@@ -45,7 +45,7 @@ impl VerdictPolicy {
 crate::table! {
     /// After which pauses an observer declares no node dead, because the silence may be its own.
     #[derive(Copy, PartialEq)]
-    pub struct PauseGuard {
+    pub(crate) struct PauseGuard {
         /// Only longer pauses are noticed. Should be shorter than the timeout of the detector.
         pub over: Span = required("2s").above(0),
         /// How long after the pause no node is suspected or declared dead. At least one interval is useful.
@@ -59,7 +59,7 @@ struct GuardOrOff(Option<PauseGuard>);
 
 /// Limits how many deaths an observer declares.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
-pub struct VerdictLimit {
+pub(crate) struct VerdictLimit {
     /// The limit in normal operation, if there is one.
     #[serde(flatten)]
     pub steady_rate: Option<VerdictRate>,
@@ -70,7 +70,7 @@ pub struct VerdictLimit {
 
 /// A token bucket: an average rate and a burst.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
-pub struct VerdictRate {
+pub(crate) struct VerdictRate {
     /// The average rate, above zero.
     pub rate: Frequency,
     /// How many deaths can be declared at once after a quiet time.
@@ -79,7 +79,7 @@ pub struct VerdictRate {
 
 /// Raised while an observer suspects so many of its subjects that the fault is probably its own.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
-pub struct MassFailureAlarm {
+pub(crate) struct MassFailureAlarm {
     /// The share of subjects that must be suspected or dead.
     #[serde(rename = "alarm")]
     pub share: f64,
@@ -94,7 +94,7 @@ pub struct MassFailureAlarm {
 impl VerdictLimit {
     /// How many deaths can be declared without delay after a quiet time, by an observer with at least
     /// `watched` subjects.
-    pub fn max_burst(&self, watched: u32) -> u32 {
+    pub(crate) fn max_burst(&self, watched: u32) -> u32 {
         let burst = self.steady_rate.map_or(u32::MAX, |steady| steady.burst);
         let raised_from =
             |alarm: MassFailureAlarm| (1..=watched).find(|untrusted| alarm.is_raised(*untrusted, watched));

@@ -14,13 +14,13 @@ pub(super) struct BurstStates {
 
 impl BurstLoss {
     /// The long-run share of messages that find the link bad.
-    pub fn share_bad(&self) -> f64 {
+    pub(crate) fn share_bad(&self) -> f64 {
         let changes = self.good_to_bad + self.bad_to_good;
         if changes > 0.0 { self.good_to_bad / changes } else { 0.0 }
     }
 
     /// The long-run share of messages that are lost.
-    pub fn mean_loss(&self) -> f64 {
+    pub(crate) fn mean_loss(&self) -> f64 {
         let bad = self.share_bad();
         bad * self.loss_bad + (1.0 - bad) * self.loss_good
     }

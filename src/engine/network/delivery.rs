@@ -12,7 +12,7 @@ use crate::engine::traits::Degradation;
 use crate::units::time::Time;
 
 /// The network during one run.
-pub struct NetworkState<'a> {
+pub(crate) struct NetworkState<'a> {
     network: &'a Network<'a>,
     /// The latency sampler of the default link.
     sampler: &'a dyn Sampler,
@@ -35,7 +35,7 @@ struct NetworkExtras {
 
 /// One attempt to send a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct SendAttempt {
+pub(crate) struct SendAttempt {
     /// The sender and the receiver.
     pub ends: [NodeId; 2],
     /// The link, which selects the random numbers.
@@ -48,7 +48,7 @@ pub struct SendAttempt {
 
 impl<'a> NetworkState<'a> {
     /// The network before the first message.
-    pub fn new(network: &'a Network<'a>, streams: RandomStreams) -> NetworkState<'a> {
+    pub(crate) fn new(network: &'a Network<'a>, streams: RandomStreams) -> NetworkState<'a> {
         let extras = NetworkExtras {
             duplicate: streams.of(RandomPurpose::Duplicate),
             overrides: LinkOverrides::new(&network.overrides),
@@ -67,14 +67,14 @@ impl<'a> NetworkState<'a> {
     /// Whether [`NetworkState::deliver`] can be used: all links have the default model, and
     /// messages can only be delayed or lost independently.
     #[inline]
-    pub fn is_plain(&self) -> bool {
+    pub(crate) fn is_plain(&self) -> bool {
         self.is_plain
     }
 
     /// What happens to a message while the network is plain. The result depends only on the link and the
     /// message, so it does not change if other messages are added or removed.
     #[inline(always)]
-    pub fn deliver(&self, link: Link, message_key: MessageKey) -> Delivery {
+    pub(crate) fn deliver(&self, link: Link, message_key: MessageKey) -> Delivery {
         let (entity, index) = (link.stream_id(), message_key.stream_index());
         if self.default_loss.is_possible() && self.default_loss.occurs(self.loss.at(entity, index)) {
             return Delivery::Lost;
@@ -85,7 +85,7 @@ impl<'a> NetworkState<'a> {
     /// What happens to a message if the network is not plain. The result is the same as on a plain network
     /// unless an extra feature affects the link.
     #[cold]
-    pub fn deliver_with_extras(
+    pub(crate) fn deliver_with_extras(
         &mut self,
         ends: [NodeId; 2],
         link: Link,
@@ -96,7 +96,7 @@ impl<'a> NetworkState<'a> {
     }
 
     /// Like [`NetworkState::deliver_with_extras`], for a message that may have been sent before.
-    pub fn attempt(&mut self, attempt: SendAttempt, message_key: MessageKey) -> Delivery {
+    pub(crate) fn attempt(&mut self, attempt: SendAttempt, message_key: MessageKey) -> Delivery {
         let link_model = self.link(attempt.ends, attempt.channel);
         let quality = self.extras.degradations.link_quality(attempt.ends);
         let (entity, index) = (attempt.stream_id(), message_key.stream_index());
@@ -119,7 +119,7 @@ impl<'a> NetworkState<'a> {
     }
 
     /// The link for messages of this kind and position, if it is stable.
-    pub fn stable_link(
+    pub(crate) fn stable_link(
         &self,
         ends: [NodeId; 2],
         link: Link,
@@ -140,17 +140,17 @@ impl<'a> NetworkState<'a> {
     }
 
     /// How many channels each message is sent over.
-    pub fn channels(&self) -> u8 {
+    pub(crate) fn channels(&self) -> u8 {
         self.network.channel_count()
     }
 
     /// The transport of a link.
-    pub fn transport(&self, ends: [NodeId; 2], channel: u8) -> Transport {
+    pub(crate) fn transport(&self, ends: [NodeId; 2], channel: u8) -> Transport {
         self.link(ends, channel).transport
     }
 
     /// A degradation starts. Without named links it affects all links of the `affected` node.
-    pub fn start_degradation(
+    pub(crate) fn start_degradation(
         &mut self,
         fault_id: u64,
         degradation: &Arc<Degradation>,
@@ -161,7 +161,7 @@ impl<'a> NetworkState<'a> {
     }
 
     /// A degradation ends.
-    pub fn end_degradation(&mut self, fault_id: u64, affected: Option<NodeId>) {
+    pub(crate) fn end_degradation(&mut self, fault_id: u64, affected: Option<NodeId>) {
         self.extras.degradations.end(fault_id, affected);
         self.update_is_plain();
     }

@@ -9,7 +9,7 @@ use crate::units::time::Time;
 
 /// The active partitions, and those that ended recently.
 #[derive(Default)]
-pub struct Partitions {
+pub(crate) struct Partitions {
     /// Partitions between groups of nodes.
     active: Vec<ActivePartition>,
     /// The last few partitions of `active` that ended, and when.
@@ -53,7 +53,7 @@ impl Partitions {
     }
 
     /// A partition starts. If it names no nodes, it isolates `node`.
-    pub fn start(
+    pub(crate) fn start(
         &mut self,
         fault_id: u64,
         partition: &Arc<NetworkPartition>,
@@ -76,7 +76,7 @@ impl Partitions {
     }
 
     /// A partition ends.
-    pub fn end(&mut self, fault_id: u64, now: Time) {
+    pub(crate) fn end(&mut self, fault_id: u64, now: Time) {
         if let Some((node, direction)) = self.isolated.remove(&fault_id) {
             let isolation = &mut self.isolations[node.index()];
             isolation.update(direction, |count| *count -= 1);
@@ -91,7 +91,7 @@ impl Partitions {
     }
 
     /// Whether messages between two nodes are blocked.
-    pub fn blocks(&self, from: NodeId, to: NodeId) -> bool {
+    pub(crate) fn blocks(&self, from: NodeId, to: NodeId) -> bool {
         let isolation = |node: NodeId| self.isolations.get(node.index()).copied().unwrap_or_default();
         from != to && (isolation(from).outward > 0 || isolation(to).inward > 0)
             || self.active.iter().any(|partition| partition.blocks(from, to))

@@ -8,7 +8,7 @@ use crate::units::time::Time;
 /// What will happen to the messages of one kind on one link, until a fault changes the link. The results are those of
 /// [`NetworkState::attempt`](super::NetworkState::attempt).
 #[derive(Clone, Copy)]
-pub struct StableLink<'a> {
+pub(crate) struct StableLink<'a> {
     pub(super) sampler: &'a dyn Sampler,
     pub(super) latency_random: RandomByTime,
     /// Set while a fault degrades the link.
@@ -22,7 +22,7 @@ pub struct StableLink<'a> {
 impl StableLink<'_> {
     /// When the message that is sent at this time arrives; `None` if it is lost.
     #[inline(always)]
-    pub fn deliver(&self, sent: Time) -> Option<Time> {
+    pub(crate) fn deliver(&self, sent: Time) -> Option<Time> {
         let [latency, loss] = self.latency_random.both_at(self.loss_random, sent);
         if self.loss.is_possible() && self.loss.occurs(loss) {
             return None;
@@ -32,7 +32,7 @@ impl StableLink<'_> {
 
     /// The same for a message that is not lost.
     #[inline]
-    pub fn arrival(&self, sent: Time) -> Time {
+    pub(crate) fn arrival(&self, sent: Time) -> Time {
         self.add_latency(sent, self.latency_random.at(sent))
     }
 
@@ -44,7 +44,7 @@ impl StableLink<'_> {
 
     /// When these messages arrive, up to the first one that is lost. Unless `is_exact`, a time may be an upper bound
     /// within the same second.
-    pub fn arrivals(&self, sent: &[Time], is_exact: bool, arrived: &mut Vec<Time>) {
+    pub(crate) fn arrivals(&self, sent: &[Time], is_exact: bool, arrived: &mut Vec<Time>) {
         let is_lost = |time: &Time| self.loss.occurs(self.loss_random.at(*time));
         let first_lost = if self.loss.is_possible() { sent.iter().position(is_lost) } else { None };
         let sent = &sent[..first_lost.unwrap_or(sent.len())];

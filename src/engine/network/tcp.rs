@@ -15,7 +15,7 @@ use crate::units::time::Span;
 
 /// All TCP connections of a run.
 #[derive(Debug, Default)]
-pub struct TcpConnections<M> {
+pub(crate) struct TcpConnections<M> {
     link_numbers: KeyNumbers,
     /// By link number.
     connections: Vec<TcpConnection>,
@@ -65,7 +65,7 @@ enum SegmentState {
 
 /// Identifies a message until it is delivered or lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct SegmentId {
+pub(crate) struct SegmentId {
     connection: u32,
     segment: u32,
     uses: u32,
@@ -73,7 +73,7 @@ pub struct SegmentId {
 
 /// The final result for a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Settled<M> {
+pub(crate) enum Settled<M> {
     /// It is delivered now.
     Delivered(M),
     /// It is lost for good.
@@ -82,7 +82,7 @@ pub enum Settled<M> {
 
 impl<M: Copy> TcpConnections<M> {
     /// No connection is open.
-    pub fn new() -> TcpConnections<M> {
+    pub(crate) fn new() -> TcpConnections<M> {
         TcpConnections {
             link_numbers: KeyNumbers::default(),
             connections: Vec::new(),
@@ -92,7 +92,7 @@ impl<M: Copy> TcpConnections<M> {
     }
 
     /// Sends a message. `generation` is how often the sender has restarted.
-    pub fn send(&mut self, link: Link, channel: u8, generation: u32, message: M) -> SegmentId {
+    pub(crate) fn send(&mut self, link: Link, channel: u8, generation: u32, message: M) -> SegmentId {
         let key = derived_id(link.stream_id(), u64::from(generation) << 8 | u64::from(channel));
         let (connection, is_new) = self.link_numbers.number(key);
         if is_new {
@@ -116,20 +116,20 @@ impl<M: Copy> TcpConnections<M> {
     }
 
     /// The message, unless it was already delivered or lost.
-    pub fn message(&self, segment_id: SegmentId) -> Option<M> {
+    pub(crate) fn message(&self, segment_id: SegmentId) -> Option<M> {
         self.segment(segment_id).map(|segment| segment.message)
     }
 
     /// A message was lost in transit. Returns when to send it again, measured from the first attempt. The
     /// timeout starts at `rto` and doubles with each attempt.
-    pub fn retransmit_after(&mut self, segment_id: SegmentId, rto: Span) -> Span {
+    pub(crate) fn retransmit_after(&mut self, segment_id: SegmentId, rto: Span) -> Span {
         let Some(segment) = self.segment_mut(segment_id) else { return rto };
         segment.failures = segment.failures.saturating_add(1);
         rto.times((1 << segment.failures.min(63)) - 1)
     }
 
     /// A message was dropped for this reason. Returns whether it is the first time.
-    pub fn record_drop(&mut self, segment_id: SegmentId, drop_reason: u8) -> bool {
+    pub(crate) fn record_drop(&mut self, segment_id: SegmentId, drop_reason: u8) -> bool {
         let Some(segment) = self.segment_mut(segment_id) else { return true };
         let is_new = segment.drop_reasons & 1 << drop_reason == 0;
         segment.drop_reasons |= 1 << drop_reason;
@@ -139,7 +139,7 @@ impl<M: Copy> TcpConnections<M> {
     /// Sends a message again. Returns the message and how often it was sent before, or `None` if it is
     /// already settled. If the sender has crashed since, the message is given up. `sender` is the sender's
     /// current generation, or `None` if it is down.
-    pub fn retransmit(&mut self, segment_id: SegmentId, sender: Option<u32>) -> Option<(M, u8)> {
+    pub(crate) fn retransmit(&mut self, segment_id: SegmentId, sender: Option<u32>) -> Option<(M, u8)> {
         let generation = self.connections[segment_id.connection as usize].sender_generation;
         let segment = self.segment_mut(segment_id)?;
         if sender == Some(generation) {
@@ -150,14 +150,14 @@ impl<M: Copy> TcpConnections<M> {
     }
 
     /// A message has arrived. `generation` is how often the receiver has restarted.
-    pub fn arrived(&mut self, segment_id: SegmentId, generation: u32) {
+    pub(crate) fn arrived(&mut self, segment_id: SegmentId, generation: u32) {
         if let Some(segment) = self.segment_mut(segment_id) {
             segment.state = SegmentState::Arrived { generation };
         }
     }
 
     /// A message has arrived while the receiver was down. It is lost, but does not block later messages.
-    pub fn refused(&mut self, segment_id: SegmentId) -> Option<M> {
+    pub(crate) fn refused(&mut self, segment_id: SegmentId) -> Option<M> {
         let segment = self.segment_mut(segment_id)?;
         segment.state = SegmentState::Refused;
         Some(segment.message)
@@ -166,7 +166,11 @@ impl<M: Copy> TcpConnections<M> {
     /// The next message on this connection that is delivered or lost for good, or `None` if all others must
     /// wait. `receiver` is the receiver's current generation, or `None` if it is down. Messages that waited
     /// in an earlier process of the receiver are lost.
-    pub fn next_settled(&mut self, segment_id: SegmentId, receiver: Option<u32>) -> Option<Settled<M>> {
+    pub(crate) fn next_settled(
+        &mut self,
+        segment_id: SegmentId,
+        receiver: Option<u32>,
+    ) -> Option<Settled<M>> {
         let connection = segment_id.connection as usize;
         loop {
             let (first, last) = self.connections[connection].ends?;

@@ -15,7 +15,7 @@ pub(super) struct SplitBrain {
 impl Scorer {
     /// An observer declares a subject dead for the cluster. The subject is marked down until all verdicts
     /// have been withdrawn, so a new leader continues the verdict of the previous one.
-    pub fn declare_dead(&mut self, pair: Pair, now: Time) {
+    pub(crate) fn declare_dead(&mut self, pair: Pair, now: Time) {
         self.declaring_observers.insert(pair.observer);
         let opinions = self.subjects.entry(pair.subject).or_default();
         let is_first = opinions.declared_by.is_empty();
@@ -29,7 +29,7 @@ impl Scorer {
     }
 
     /// An observer withdraws its verdict. This also ends the verdicts of observers that have crashed.
-    pub fn declare_alive(&mut self, pair: Pair, now: Time) {
+    pub(crate) fn declare_alive(&mut self, pair: Pair, now: Time) {
         if let Some(opinions) = self.subjects.get_mut(&pair.subject) {
             opinions.declared_by.retain(|observer| !self.down[observer.index()]);
         }

@@ -60,7 +60,7 @@ impl OpenCrash {
 impl Scorer {
     /// A node crashes. `pairs` pairs are no longer up, in addition to those in which an observer watches the
     /// node.
-    pub fn node_crashed(&mut self, node: NodeId, pairs: u64, now: Time) {
+    pub(crate) fn node_crashed(&mut self, node: NodeId, pairs: u64, now: Time) {
         self.add_time_until(now);
         self.leave_split_brain(node, now);
         self.down[node.index()] = true;
@@ -111,7 +111,7 @@ impl Scorer {
 
     /// A node restarts, and with it `pairs` pairs, as in [`Scorer::node_crashed`]. `observers` are those that
     /// count for this node.
-    pub fn node_restarted(&mut self, node: NodeId, pairs: u64, observers: &[NodeId], now: Time) {
+    pub(crate) fn node_restarted(&mut self, node: NodeId, pairs: u64, observers: &[NodeId], now: Time) {
         self.add_time_until(now);
         self.pairs_up += pairs + self.watched_pairs_of(node);
         self.reset_opinions_of(node, now);
@@ -146,7 +146,7 @@ impl Scorer {
     }
 
     /// The nodes that are down.
-    pub fn open_crashes(&self) -> Vec<NodeId> {
+    pub(crate) fn open_crashes(&self) -> Vec<NodeId> {
         self.open_crashes.keys().copied().collect()
     }
 

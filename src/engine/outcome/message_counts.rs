@@ -36,7 +36,7 @@ pub struct MessageCounts {
 
 impl MessageCounts {
     /// All counts are zero. `seconds` is the number of seconds to count separately.
-    pub fn new(kinds: &'static [&'static str], seconds: usize) -> MessageCounts {
+    pub(crate) fn new(kinds: &'static [&'static str], seconds: usize) -> MessageCounts {
         let zeros = vec![0; kinds.len()];
         MessageCounts {
             kinds,
@@ -51,7 +51,7 @@ impl MessageCounts {
     }
 
     /// Adds all counts to a digest.
-    pub fn add_to(&self, digest: &mut Digest) {
+    pub(crate) fn add_to(&self, digest: &mut Digest) {
         for counts in [&self.sent, &self.delivered, &self.lost, &self.dropped, &self.blocked] {
             counts.iter().for_each(|count| digest.add(*count));
         }
@@ -70,7 +70,7 @@ impl MessageCounts {
 
     /// Counts messages of the same size that are sent at these times.
     #[inline(always)]
-    pub fn count_sent(&mut self, kind: usize, bytes: u64, times: &[Time]) {
+    pub(crate) fn count_sent(&mut self, kind: usize, bytes: u64, times: &[Time]) {
         self.sent[kind] += times.len() as u64;
         self.bytes += bytes * times.len() as u64;
         if !self.by_second.is_empty() {

@@ -1,7 +1,6 @@
 //! The results of a run: crashes, wrong opinions with their causes, and times.
 
-use crate::engine::cluster::NodeId;
-use crate::engine::cluster::Pair;
+use crate::engine::cluster::{NodeId, Pair};
 use crate::engine::digest::Digest;
 use crate::units::time::{Span, Time};
 
@@ -120,7 +119,7 @@ impl WrongOpinionEnd {
     }
 
     /// Whether the full duration is known.
-    pub const fn is_known(self) -> bool {
+    pub(crate) const fn is_known(self) -> bool {
         matches!(self, WrongOpinionEnd::Corrected | WrongOpinionEnd::SubjectCrashed)
     }
 }
@@ -170,7 +169,7 @@ pub struct CrashRecord {
 
 /// How a crash ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum CrashOutcome {
+pub(crate) enum CrashOutcome {
     /// It was detected.
     Detected,
     /// The node restarted before.
@@ -182,7 +181,7 @@ pub enum CrashOutcome {
 impl CrashRecord {
     /// The result for those who detected the crash at `declared`: the first observer, the majority, all or
     /// the cluster.
-    pub fn outcome(&self, declared: Option<Time>) -> CrashOutcome {
+    pub(crate) fn outcome(&self, declared: Option<Time>) -> CrashOutcome {
         match (declared, self.restarted) {
             (Some(_), _) => CrashOutcome::Detected,
             (None, Some(_)) => CrashOutcome::Missed,
@@ -196,7 +195,7 @@ impl CrashRecord {
     }
 
     /// Adds the crash to a digest.
-    pub fn add_to(&self, digest: &mut Digest) {
+    pub(crate) fn add_to(&self, digest: &mut Digest) {
         digest.add(u64::from(self.node.0) << 1 | u64::from(self.already_declared));
         for time in [
             Some(self.at),
@@ -212,7 +211,7 @@ impl CrashRecord {
 }
 
 /// The maximum number of wrong opinions that a run records in detail. All others are only counted.
-pub const MAX_WRONG_OPINIONS: usize = 100_000;
+pub(crate) const MAX_WRONG_OPINIONS: usize = 100_000;
 
 /// The results of one run. Times are in nanoseconds.
 #[derive(Clone, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
@@ -279,7 +278,7 @@ pub struct Leadership {
 
 impl WrongOpinion {
     /// Adds the wrong opinion to a digest.
-    pub fn add_to(&self, digest: &mut Digest) {
+    pub(crate) fn add_to(&self, digest: &mut Digest) {
         digest.add(u64::from(self.pair.observer.0) << 32 | u64::from(self.pair.subject.0));
         digest.add_time(Some(self.start));
         digest.add_time(Some(self.end));
@@ -306,7 +305,7 @@ impl Outcome {
     }
 
     /// Completes the digest at the end of the run.
-    pub fn finish_digest(&mut self) {
+    pub(crate) fn finish_digest(&mut self) {
         let mut digest = self.digest;
         self.crashes.iter().for_each(|crash| crash.add_to(&mut digest));
         for counts in [self.wrong_opinions_by_cause, self.false_suspicions_by_cause] {

@@ -8,7 +8,7 @@ use crate::units::time::Time;
 
 impl Scorer {
     /// An observer suspects a subject.
-    pub fn suspect(&mut self, pair: Pair, now: Time, evidence: SilenceEvidence) {
+    pub(crate) fn suspect(&mut self, pair: Pair, now: Time, evidence: SilenceEvidence) {
         if self.counts(pair.subject) && !self.down[pair.subject.index()] && now >= self.count_from {
             let cause = self.cause(pair.subject, evidence);
             self.outcome.false_suspicions_by_cause[cause as usize] += 1;
@@ -16,7 +16,7 @@ impl Scorer {
     }
 
     /// An observer considers a subject dead.
-    pub fn declare(&mut self, pair: Pair, now: Time, evidence: SilenceEvidence) {
+    pub(crate) fn declare(&mut self, pair: Pair, now: Time, evidence: SilenceEvidence) {
         if !self.counts(pair.subject) {
             return; // For example, a monitor that watches another monitor.
         }
@@ -62,7 +62,7 @@ impl Scorer {
     }
 
     /// An observer receives a heartbeat, sent at `sent`, from a subject that it considers dead.
-    pub fn heartbeat_from_dead(&mut self, pair: Pair, sent: Time, now: Time) {
+    pub(crate) fn heartbeat_from_dead(&mut self, pair: Pair, sent: Time, now: Time) {
         let Some(opinions) = self.subjects.get_mut(&pair.subject) else { return };
         if let Some(wrong_opinion) = opinions.wrong_opinions.get_mut(&pair.observer)
             && wrong_opinion.late.is_none()
@@ -73,7 +73,7 @@ impl Scorer {
     }
 
     /// An observer trusts a subject again.
-    pub fn trust(&mut self, pair: Pair, now: Time) {
+    pub(crate) fn trust(&mut self, pair: Pair, now: Time) {
         let Some(opinions) = self.subjects.get_mut(&pair.subject) else { return };
         let Some(times) = opinions.by_observer.get_mut(&pair.observer) else { return };
         if times.considered_dead_since == Time::NEVER {

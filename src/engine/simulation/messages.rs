@@ -9,8 +9,7 @@ use crate::engine::network::{Delivery, Link, MessageKey, Transport};
 use crate::engine::node_order::NodeIndex;
 use crate::engine::receive_queue::{Admission, WaitTimes};
 use crate::engine::rng::RandomPurpose;
-use crate::engine::traits::MESSAGE_BYTES;
-use crate::engine::traits::{Detector, Topology};
+use crate::engine::traits::{Detector, MESSAGE_BYTES, Topology};
 use crate::units::time::{Span, Time};
 
 impl<T: Topology, D: Detector> SimulationState<'_, T, D> {

@@ -238,7 +238,7 @@ fn messages_are_counted_by_second_and_by_node() {
 #[test]
 fn a_stopped_run_has_no_result() {
     let control = RunControl::default();
-    control.stop.store(true, Ordering::Relaxed);
+    control.stop();
     let (_, result) = run_with_control(&[], 1_000_000, &control);
     assert!(result.is_none());
 }

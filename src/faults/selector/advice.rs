@@ -1,7 +1,8 @@
 //! Help for wrong selectors. It suggests only selectors that this scenario accepts.
 
-use crate::config::{closest_match, printable};
+use crate::config::closest_match;
 use crate::engine::cluster::Cluster;
+use crate::error::printable;
 use crate::faults::FaultReadContext;
 
 #[derive(Clone, Copy)]
@@ -121,7 +122,7 @@ mod tests {
              detector = {{ kind = 'misses' }}\n{rest}\n"
         );
         let document = Document::parse("advised", &text).expect("it is TOML");
-        Scenario::read(&document, Path::new("")).err()
+        Scenario::read(&document, Path::new("")).err().map(String::from)
     }
 
     const FAULT: &str = "[[faults]]\nat = '1m'\n";

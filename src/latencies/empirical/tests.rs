@@ -1,8 +1,9 @@
 //! What each file format contains, and the error messages for invalid lines.
 
+use crate::config::{Document, FileLoader, InputFile, InputFiles, Table, read_table};
 use super::durations::DurationFileError;
 use super::{Column, Empirical, Format, Unit};
-use crate::config::{Diagnostics, Document, FileLoader, InputFiles, Table, read_table};
+use crate::error::{Diagnostics};
 
 fn in_column(format: Format, text: &str, column: Column) -> Result<Vec<u64>, String> {
     match format.read_values("log", text, Some(&column), Some(Unit::Us)) {
@@ -13,18 +14,17 @@ fn in_column(format: Format, text: &str, column: Column) -> Result<Vec<u64>, Str
 
 /// The description of a distribution with these keys, where the file `log` contains `text`.
 fn distribution(text: &'static str, keys: &str) -> Result<String, String> {
-    let files: &'static [(&str, &str)] = Box::leak(Box::new([("log", text)]));
     let keys = format!("kind = \"empirical\"\nfile = \"log\"\n{keys}");
     let document = Document::parse("test.toml", &keys)?;
     let diagnostics = Diagnostics::default();
-    let loader = FileLoader::from(InputFiles::built_in(files));
+    let loader = FileLoader::from(InputFiles::from_files(vec![InputFile::new("log", text)]));
     let distribution = read_table(document.root(), "latency", &diagnostics, |table| {
         let _ = table.kind("latency", &["empirical"]);
         Empirical::read(table, &loader)
     });
     match distribution {
         Some(distribution) if diagnostics.count() == 0 => Ok(distribution.to_string()),
-        _ => Err(document.render(diagnostics)),
+        _ => Err(document.error(diagnostics).into()),
     }
 }
 

@@ -156,7 +156,7 @@ fn a_distribution_in_a_scenario_can_be_read_back() {
         let printed = toml::to_string(&Scenario { latency: distribution(keys), seed: 1 }).unwrap();
         let document = crate::config::Document::parse("resolved.toml", &printed).unwrap();
         let latency = document.root().get(&["latency".to_owned()]).expect("it was written");
-        let diagnostics = crate::config::Diagnostics::default();
+        let diagnostics = crate::error::Diagnostics::default();
         let read_back = crate::config::read_table(latency, "latency", &diagnostics, |table| {
             super::LatencyDistribution::read(table, &folder().as_path().into())
         });

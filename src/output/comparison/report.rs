@@ -2,15 +2,15 @@
 
 use super::ComparedScenario;
 use crate::engine::digest::Digest;
-use crate::metrics::Metric;
-use crate::metrics::MetricDifference;
+use crate::metrics::{Metric, MetricDifference};
 use crate::output::alternatives::{Alternative, Alternatives, BYTES, DETECTION, MESSAGES, MainMetrics};
-use crate::report::{Block, Report, Section};
+use crate::output::{Summary, few_runs_remark};
+use crate::report::{Block, Remark, Report, Section};
 use crate::statistics::{Estimate, Interval};
 use crate::units::numbers::{format_ratio, format_seconds_in_one_unit, short_duration, short_number};
 
 /// The report of a comparison. Differences are those from the first scenario.
-pub fn comparison_report(compared: &[ComparedScenario], command: String) -> Report {
+pub(crate) fn comparison_report(compared: &[ComparedScenario]) -> Report {
     let all = compared.iter().enumerate().map(|(index, one)| {
         let mut name = one.summary.name.clone();
         if compared.iter().filter(|other| other.summary.name == name).count() > 1 {
@@ -61,6 +61,10 @@ pub fn comparison_report(compared: &[ComparedScenario], command: String) -> Repo
         compared.iter().map(|one| (one.summary.name.clone(), format!("digest {}", one.summary.digest)));
     let mut digest = Digest::default();
     compared.iter().for_each(|one| digest.add_digest(one.summary.digest));
+    let crashes = Remark {
+        is_important: ComparedScenario::first_with_other_crashes(compared).is_some(),
+        ..Remark::for_data(ComparedScenario::crashes_text(compared))
+    };
     Report {
         title: "Comparison".to_owned(),
         question: "How fast, how often wrong, at what cost?".to_owned(),
@@ -74,7 +78,11 @@ pub fn comparison_report(compared: &[ComparedScenario], command: String) -> Repo
             Section::new("Digests", [Block::Facts(digests.collect())]),
         ],
         footer: vec![format!("digest {digest}")],
-        command,
+        data: Summary::table(compared.iter().map(|one| &one.summary)),
+        remarks: [crashes]
+            .into_iter()
+            .chain(compared.iter().find_map(|one| few_runs_remark(one.summary.replications)))
+            .collect(),
         ..Report::default()
     }
 }

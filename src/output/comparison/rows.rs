@@ -26,8 +26,8 @@ const COLUMNS: [&str; 15] = [
 ];
 
 /// The differences of all scenarios from the first.
-pub(super) fn differences_table(compared: &[ComparedScenario]) -> DataTable {
-    DataTable { columns: COLUMNS.map(str::to_owned).to_vec(), rows: rows(compared) }
+pub(crate) fn differences_table(compared: &[ComparedScenario]) -> DataTable {
+    DataTable::new(&COLUMNS, rows(compared))
 }
 
 fn rows(compared: &[ComparedScenario]) -> Vec<Vec<String>> {

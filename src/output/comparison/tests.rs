@@ -2,7 +2,6 @@
 
 use std::path::Path;
 
-use super::rows::differences_table;
 use super::*;
 use crate::config::Document;
 use crate::engine::digest::Digest;
@@ -10,7 +9,7 @@ use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::run_outcome::{CrashRecord, Outcome};
 use crate::metrics::{NoIntervalReason, PossibleEvents};
 use crate::output::tests::words;
-use crate::report::to_text;
+use crate::report::DataFormat;
 use crate::units::time::Span;
 
 /// The results of a run.
@@ -87,7 +86,7 @@ fn ten_runs(of: impl Fn(i64) -> Run) -> Vec<Run> {
 
 /// The text of the comparison of two scenarios, with single spaces.
 fn text_of(both: &[ComparedScenario; 2]) -> String {
-    words(&to_text(&comparison_report(both, String::new()), false))
+    words(&comparison_report(both).to_text(false))
 }
 
 #[test]
@@ -149,7 +148,9 @@ fn difference_rows_are_complete() {
     let other = ten_runs(|jitter| run(&[(7000 + 110 * jitter) as u64]));
     let both = [compared("A", 1, &reference), compared("B", 1, &other)];
     let mut csv = Vec::new();
-    differences_table(&both).write_csv(&mut csv).expect("memory takes anything");
+    differences_table(&both)
+        .write(DataFormat::Csv { all_columns: true }, &mut csv)
+        .expect("memory takes anything");
     let csv = String::from_utf8(csv).expect("it is text");
     let row = |metric: &str| {
         let begins = format!("B,A,{metric},");
@@ -163,7 +164,7 @@ fn difference_rows_are_complete() {
     assert!(open.ends_with(&format!(",7.11,5.1,2.01,,,1.39411765,,,,,{reason},10")), "{open}");
     assert_eq!(row("elections"), None, "neither scenario can have elections");
     let mut json = Vec::new();
-    differences_table(&both).write_json(&mut json).expect("memory takes anything");
+    differences_table(&both).write(DataFormat::Json, &mut json).expect("memory takes anything");
     let json = String::from_utf8(json).expect("it is text");
     assert_eq!(json.matches("\"metric\": \"").count(), csv.lines().count() - 1);
     assert!(json.contains("\"method\": \"paired\",\n    \"note\": null"), "{json}");

@@ -5,15 +5,14 @@ use std::collections::BTreeMap;
 use std::io;
 
 use crate::engine::outcome::run_outcome::{Cause, WrongOpinion};
-use crate::metrics::RunRecord;
-use crate::runner::RunSink;
+use crate::metrics::{RunRecord, RunSink};
 use crate::scenario::Scenario;
 use crate::units::range::TimeRange;
 use crate::units::time::Span;
 
 /// Wrong opinions and messages of several runs per time bin.
 #[derive(Clone, Debug, PartialEq)]
-pub struct ChartData {
+pub(crate) struct ChartData {
     /// The length of a bin.
     pub(in crate::output) bin_width: Span,
     /// The end of the warm-up.
@@ -43,7 +42,7 @@ const BIN_WIDTHS_MS: [u64; 26] = [
 
 impl ChartData {
     /// An empty data set for the runs of a scenario.
-    pub fn of(scenario: &Scenario) -> ChartData {
+    pub(crate) fn of(scenario: &Scenario) -> ChartData {
         let duration = scenario.duration;
         // Messages are counted per second, so a bin cannot be shorter.
         let bin_width = round_bin_width(duration, MAX_BINS).max(Span::SECOND);

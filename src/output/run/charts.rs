@@ -2,8 +2,7 @@
 
 use super::distribution::{confidence_band, cumulative_steps, histogram};
 use super::{RunReport, WRONG_OPINION_CAUSES};
-use crate::metrics::Metric;
-use crate::metrics::{CrashDuration, DetectedBy};
+use crate::metrics::{CrashDuration, DetectedBy, Metric};
 use crate::output::charts::{differ, number_axis, round_for_chart, share_axis, time_axis};
 use crate::report::chart::{Chart, Curve, Drawing, StackedBar};
 use crate::statistics::PooledSamples;

@@ -190,13 +190,12 @@ impl RunReport<'_> {
     }
 
     fn changes(&self) -> Option<String> {
-        let is_shown_elsewhere = |set: &str| {
-            let key = set.split('=').next().unwrap_or_default().trim();
+        let is_shown_elsewhere = |key: &str| {
             key == "replications" || self.scenario.parameters.iter().any(|parameter| parameter.name == key)
         };
         let mut changes = self.scenario.changed_parameters();
         changes.extend(
-            self.experiment.values("--set").filter(|set| !is_shown_elsewhere(set)).map(str::to_owned),
+            self.assignments.iter().filter(|set| !is_shown_elsewhere(&set.key)).map(ToString::to_string),
         );
         (!changes.is_empty()).then(|| changes.join(", "))
     }

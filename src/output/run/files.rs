@@ -4,14 +4,13 @@ use std::io;
 
 use crate::engine::outcome::run_outcome::{CrashOutcome, CrashRecord, WrongOpinion};
 use crate::files::{ResultFile, ResultsFolder};
-use crate::metrics::{DetectedBy, RunRecord};
-use crate::runner::RunSink;
+use crate::metrics::{DetectedBy, RunRecord, RunSink};
 use crate::scenario::Scenario;
 use crate::units::numbers::{exact_seconds, precise_number};
 use crate::units::time::Time;
 
 /// The CSV files with the details of each run.
-pub struct RunFiles<'a> {
+pub(crate) struct RunFiles<'a> {
     scenario: &'a Scenario,
     detections: CsvTable,
     wrong_opinions: CsvTable,
@@ -25,7 +24,7 @@ type CsvTable = csv::Writer<ResultFile>;
 
 impl<'a> RunFiles<'a> {
     /// Creates all files in `folder`. `with_traffic` says whether there are message counts for each second.
-    pub fn create(
+    pub(crate) fn create(
         folder: &ResultsFolder,
         scenario: &'a Scenario,
         with_traffic: bool,
@@ -70,7 +69,7 @@ impl<'a> RunFiles<'a> {
     }
 
     /// Writes buffered rows.
-    pub fn finish(self) -> io::Result<()> {
+    pub(crate) fn finish(self) -> io::Result<()> {
         let tables = [self.detections, self.wrong_opinions, self.messages];
         tables.into_iter().chain(self.traffic).try_for_each(|mut table| table.flush())
     }

@@ -2,7 +2,7 @@
 
 use crate::output::tests::{SMALL, main_chart, run_report, words};
 use crate::report::chart::{Drawing, NodeCondition};
-use crate::report::{Block, WIDTH, to_text};
+use crate::report::{Block, WIDTH};
 use crate::scenario::built_in;
 
 fn shipped(name: &str) -> &'static str {
@@ -38,7 +38,7 @@ fn the_question_decides_the_answer() {
         let report = run_report(scenario, changes);
         assert!(report.answer.starts_with(start), "{changes:?}: {}", report.answer);
         assert!(matches!(&report.overview[0], Block::Facts(facts) if facts.len() <= 12));
-        let text = to_text(&report, true);
+        let text = report.to_text(true);
         assert!(text.lines().all(|line| line.chars().count() <= WIDTH), "{text}");
         assert!(!text.contains("NaN"), "{text}");
     }
@@ -94,7 +94,7 @@ fn sentences_say_only_what_the_numbers_show() {
             "n4 declare",
         ),
     ] {
-        let text = words(&to_text(&run_report(scenario, changes), false));
+        let text = words(&run_report(scenario, changes).to_text(false));
         assert!(text.contains(present) && !text.contains(absent), "{changes:?}: {text}");
     }
 }

@@ -12,7 +12,6 @@ use crate::output::charts::{
 use crate::output::setup::{author_notes, list_text};
 use crate::report::chart::{BandPoint, CategoryAxis, Chart, Curve, Drawing, HeatmapCell};
 use crate::report::{Block, Report, Section};
-use crate::runner::Experiment;
 use crate::scenario::Scenario;
 use crate::sweep::SweepAxis;
 use crate::units::numbers::sort_by_number;
@@ -25,7 +24,7 @@ const MAX_CURVES: usize = 8;
 const MAX_POINTS_PER_CURVE: usize = 200;
 
 /// Collects what the report of a sweep shows, cell by cell.
-pub struct SweepReport {
+pub(crate) struct SweepReport {
     /// Only every n-th cell is kept, so that a huge sweep fits into memory.
     stride: u32,
     settings: Vec<Alternative>,
@@ -33,12 +32,12 @@ pub struct SweepReport {
 
 impl SweepReport {
     /// Begins the report of a sweep with this number of cells.
-    pub fn new(cells: u32) -> SweepReport {
+    pub(crate) fn new(cells: u32) -> SweepReport {
         SweepReport { stride: cells.div_ceil(MAX_SETTINGS), settings: Vec::new() }
     }
 
     /// Adds a cell.
-    pub fn add(&mut self, row: &CellRow) {
+    pub(crate) fn add(&mut self, row: &CellRow) {
         if row.cell.is_multiple_of(self.stride) {
             self.settings.push(Alternative {
                 name: String::new(),
@@ -50,8 +49,8 @@ impl SweepReport {
         }
     }
 
-    /// The report. `scenario` is that of the first cell.
-    pub fn finish(mut self, experiment: &Experiment, scenario: &Scenario, axes: &[SweepAxis]) -> Report {
+    /// The report. `scenario` is that of the first cell. `is_changed` says whether the request has changed the file.
+    pub(crate) fn finish(mut self, scenario: &Scenario, is_changed: bool, axes: &[SweepAxis]) -> Report {
         let keys = SweptKey::varied(axes, &self.settings);
         for (index, setting) in self.settings.iter_mut().enumerate() {
             setting.name = setting_name(keys.iter(), index).unwrap_or_else(|| scenario.name.clone());
@@ -101,11 +100,10 @@ impl SweepReport {
             },
             overview,
             details: vec![
-                author_notes(scenario, experiment),
+                author_notes(scenario, is_changed),
                 Section::new("More charts", charts),
                 settings.details(),
             ],
-            command: experiment.command.clone(),
             ..Report::default()
         }
     }

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use super::*;
 use crate::config::{Document, FileLoader};
+use crate::engine::control::RunControl;
 use crate::engine::event_log::{EventFilter, EventSelector, OpinionChange};
-use crate::engine::simulation::RunControl;
 use crate::runner::ScenarioRunner;
 
 fn scenario(text: &str) -> Scenario {
@@ -16,8 +16,7 @@ fn scenario(text: &str) -> Scenario {
 /// The lanes of the first run of a scenario.
 fn lanes_of(text: &str) -> Vec<Lane> {
     let scenario = scenario(text);
-    let timeline =
-        Timeline::simulate(&scenario, &[], &RunControl::default()).ok().flatten().expect("a timeline");
+    let timeline = crate::commands::timeline(&scenario, &[], &RunControl::default()).expect("a timeline");
     timeline.lanes(TimeRange { from: 0.0, until: timeline.end })
 }
 

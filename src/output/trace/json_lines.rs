@@ -27,7 +27,7 @@ struct JsonLine<'a> {
 
 impl Trace<'_> {
     /// The trace as JSON lines. The first one describes the trace.
-    pub fn to_json_lines(&self) -> serde_json::Result<String> {
+    pub(crate) fn to_json_lines(&self) -> serde_json::Result<String> {
         let mut lines = serde_json::to_string(&self.metadata())?;
         for (logged_events, before) in
             [(&self.event_log.active_before, true), (&self.event_log.events, false)]

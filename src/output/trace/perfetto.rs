@@ -51,7 +51,7 @@ struct TraceEvent {
 
 impl Trace<'_> {
     /// The trace in Chrome's trace event format.
-    pub fn to_perfetto(&self) -> serde_json::Result<String> {
+    pub(crate) fn to_perfetto(&self) -> serde_json::Result<String> {
         let nodes: BTreeSet<NodeId> =
             self.event_log.all().flat_map(|logged| logged.event.nodes()).map(|(_, node)| node).collect();
         let mut writer = TraceWriter { trace: self, events: Vec::new(), last_id: 0 };

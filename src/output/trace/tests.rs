@@ -8,8 +8,9 @@ use serde_json::Value;
 
 use super::*;
 use crate::config::{Document, FileLoader};
+use crate::engine::control::RunControl;
 use crate::engine::event_log::EventFilter;
-use crate::engine::simulation::{EngineOutput, RunControl};
+use crate::engine::simulation::EngineOutput;
 use crate::runner::ScenarioRunner;
 
 /// Calls `check` with a trace of each scenario in the test folders, from 20 s to 80 s, and with the result of the run.

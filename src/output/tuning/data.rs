@@ -1,6 +1,6 @@
 //! The result of a search for other programs.
 
-use std::io::{self, Write};
+use std::io;
 
 use serde::Serialize;
 
@@ -8,7 +8,7 @@ use super::{answer, goals_of, lines_to_paste};
 use crate::detectors::in_one_unit;
 use crate::files::ResultsFolder;
 use crate::output::write_scenario;
-use crate::report::{DataTable, serialize_precisely};
+use crate::report::{DataTable, Report, serialize_precisely};
 use crate::tuning::{Bounds, Candidate, Tuning};
 use crate::units::numbers::precise_number;
 
@@ -101,11 +101,11 @@ impl<'a> JsonSetting<'a> {
     }
 }
 
-/// Writes the result as a JSON object.
-pub fn write_tuning_json(tuning: &Tuning, mut to: impl Write) -> io::Result<()> {
+/// The result as a JSON object.
+pub(super) fn object(tuning: &Tuning) -> impl Serialize {
     let (scenario, is_met) = (&tuning.scenario, tuning.chosen.meets(&tuning.goals));
     let setting = |candidate| JsonSetting::of(tuning, candidate);
-    let result = Answer {
+    Answer {
         answer: answer(tuning),
         scenario: &scenario.name,
         nodes: scenario.cluster().members,
@@ -116,10 +116,7 @@ pub fn write_tuning_json(tuning: &Tuning, mut to: impl Write) -> io::Result<()> 
         without_cause: tuning.without_cause.as_ref().map(setting),
         current: tuning.current.as_ref().map(setting),
         notes: scenario.conditions.as_ref().map_or(&[], |conditions| &conditions.notes),
-    };
-    serde_json::to_writer_pretty(&mut to, &result)?;
-    writeln!(to)?;
-    to.flush()
+    }
 }
 
 /// The chosen setting, the current one, and those of other intervals.
@@ -143,13 +140,13 @@ pub(super) fn table(tuning: &Tuning) -> DataTable {
         vec![row(if tuning.chosen.meets(&tuning.goals) { "recommendation" } else { "best" }, &tuning.chosen)];
     rows.extend(tuning.current.iter().map(|current| row("current", current)));
     rows.extend(tuning.by_interval.iter().map(|other| row("other", other)));
-    DataTable { columns, rows }
+    DataTable::new(&columns, rows)
 }
 
 /// Writes the result to a folder, with the recommended scenario if there is one.
-pub fn write_tuning(folder: &ResultsFolder, tuning: &Tuning) -> io::Result<()> {
-    write_tuning_json(tuning, folder.file("result.json")?)?;
-    table(tuning).write_csv(folder.file("settings.csv")?)?;
+pub(crate) fn write_tuning(folder: &ResultsFolder, tuning: &Tuning, report: &Report) -> io::Result<()> {
+    folder.write("result.json", &report.to_json())?;
+    folder.write("settings.csv", &report.to_csv(true))?;
     if !tuning.chosen.meets(&tuning.goals) {
         return Ok(());
     }

@@ -1,19 +1,35 @@
 //! Explains a real alarm with the logs around it.
 
 use super::{Clock, IncidentReport};
-use crate::logs::ReplayKind;
-use crate::logs::{Excerpt, LogEvent};
-use crate::tuning::{ALARM_MARGIN_SECONDS, Reproduction};
+use crate::engine::outcome::run_outcome::{Outcome, WrongOpinion};
+use crate::logs::{Excerpt, LogEvent, ReplayKind};
+use crate::tuning::Setting;
 use crate::units::numbers::{counted, short_duration};
 
+/// How far the time of an alarm may be from the moment at which the node was declared dead.
+pub(crate) const ALARM_MARGIN_SECONDS: f64 = 300.0;
 /// How many events of the logs are named.
 const NAMED_EVENTS: usize = 3;
 /// A larger difference between the alarm and the simulation is pointed out.
 const NOTABLE_SECONDS: f64 = 60.0;
 
+/// The false positive that is nearest to the alarm.
+pub(crate) struct Reproduction {
+    /// The run that contains it.
+    pub run: u32,
+    /// The outcome of this run.
+    pub outcome: Outcome,
+    /// The first wrong opinion about the node.
+    pub wrong_opinion: WrongOpinion,
+    /// How many runs have a false positive at about this time.
+    pub affected_runs: usize,
+    /// The shortest timeout with which no run has it; `None` if the system allows none.
+    pub remedy: Option<Setting>,
+}
+
 impl IncidentReport {
     /// Turns the explanation of a simulated wrong opinion into that of the alarm that it reproduces.
-    pub fn for_alarm(mut self, excerpt: &Excerpt, found: &Reproduction, runs: u32) -> IncidentReport {
+    pub(crate) fn for_alarm(mut self, excerpt: &Excerpt, found: &Reproduction, runs: u32) -> IncidentReport {
         let opinion = &found.wrong_opinion;
         let declared = opinion.start.seconds();
         let silent_since = opinion.last_heartbeat.map_or(0.0, |time| time.seconds());
@@ -55,7 +71,7 @@ impl IncidentReport {
     }
 
     /// Says that the logs do not explain an alarm.
-    pub fn of_unexplained_alarm(excerpt: &Excerpt, runs: u32) -> IncidentReport {
+    pub(crate) fn of_unexplained_alarm(excerpt: &Excerpt, runs: u32) -> IncidentReport {
         let events = events_text(excerpt.events.iter());
         let events =
             events.map_or("no loss, delay or pause".to_owned(), |text| format!("nothing worse than {text}"));

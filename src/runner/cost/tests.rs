@@ -2,7 +2,8 @@
 
 use super::*;
 use crate::config::{Document, FileLoader};
-use crate::engine::simulation::{EngineOutput, RunControl};
+use crate::engine::control::RunControl;
+use crate::engine::simulation::EngineOutput;
 use crate::runner::Plan;
 use crate::scenario::built_in;
 
@@ -17,7 +18,7 @@ fn scenario_with(loader: impl Into<FileLoader>, name: &str, text: &str, sets: &[
 }
 
 fn simulate(scenario: &Scenario) -> EngineOutput {
-    let control = RunControl { no_fast_path: true, ..RunControl::default() };
+    let control = RunControl::default().with_fast_path(false);
     ScenarioRunner { scenario, by_second: false }.simulate(0, None, &control).expect("it is not stopped")
 }
 

@@ -4,9 +4,11 @@ use std::fs;
 use std::sync::OnceLock;
 
 use super::*;
+use crate::commands::{Experiment, Request, ScenarioInput};
 use crate::config::{Document, InputFiles};
-use crate::engine::simulation::RunControl;
-use crate::runner::{ScenarioRunner, ScenarioText};
+use crate::engine::control::RunControl;
+use crate::error::ErrorKind;
+use crate::runner::ScenarioRunner;
 use crate::scenario::{Scenario, built_in};
 
 const SMALL: &str = r#"
@@ -20,8 +22,11 @@ faults = [{ kind = "crash", nodes = "n1", at = "20s" }]
 "#;
 
 fn small() -> Experiment {
-    let scenario = ScenarioText { name: "small".into(), text: SMALL.into(), files: Vec::new() };
-    Experiment::new("hbsim run small".into(), Vec::new(), vec![scenario])
+    Experiment::new(Request::Run { scenario: ScenarioInput::new("small", SMALL), traffic: true })
+}
+
+fn scenario() -> Scenario {
+    small().request.scenarios()[0].read().expect("a scenario")
 }
 
 /// Simulates some runs of a scenario, with all details.
@@ -34,21 +39,18 @@ fn simulate(scenario: &Scenario, runs: u32) -> Vec<RunRecord> {
 fn runs() -> &'static [(RunId, RunRecord)] {
     static RUNS: OnceLock<Vec<(RunId, RunRecord)>> = OnceLock::new();
     RUNS.get_or_init(|| {
-        let scenario = small().read_scenarios().expect("a scenario").remove(0);
-        let ids = [(1, 0), (0, 0), (1, 1), (0, 1), (2, 0), (2, 1)];
+        let ids = [(1, 0), (0, 1), (1, 2), (0, 3), (2, 4), (2, 5)];
         let ids = ids.map(|(combination, run)| RunId { combination, run });
-        ids.into_iter().zip(simulate(&scenario, 6)).collect()
+        ids.into_iter().zip(simulate(&scenario(), 6)).collect()
     })
 }
 
 /// A file that is deleted at the end of the test.
-struct TestFile(PathBuf);
+struct TestFile(tempfile::TempPath);
 
 impl TestFile {
-    fn new(test: &str) -> TestFile {
-        let path = std::env::temp_dir().join(format!("hbsim-journal-{test}-{}", std::process::id()));
-        files::delete(&path);
-        TestFile(path)
+    fn new() -> TestFile {
+        TestFile(tempfile::NamedTempFile::new().expect("a file").into_temp_path())
     }
 
     /// The content of a journal with all runs, and the positions at which the header and each run end.
@@ -63,20 +65,14 @@ impl TestFile {
         (fs::read(&self.0).expect("the journal"), ends)
     }
 
-    fn open(&self) -> Result<Journal, RunnerError> {
+    fn open(&self) -> Result<Journal, Error> {
         Journal::open(&self.0, &small(), Shard::ALL)
             .map(|journal| journal.expect("no other process writes it"))
     }
 
-    fn open_with(&self, bytes: &[u8]) -> Result<Journal, RunnerError> {
+    fn open_with(&self, bytes: &[u8]) -> Result<Journal, Error> {
         fs::write(&self.0, bytes).expect("the file can be written");
         self.open()
-    }
-}
-
-impl Drop for TestFile {
-    fn drop(&mut self) {
-        files::delete(&self.0);
     }
 }
 
@@ -84,15 +80,14 @@ impl Drop for TestFile {
 fn assert_contains(journal: &mut Journal, count: usize, context: &str) {
     assert_eq!(journal.runs().len(), count, "{context}");
     for (run, record) in &runs()[..count] {
-        let back =
-            journal.record(*run, record.traffic.kinds).unwrap_or_else(|error| panic!("{context}: {error}"));
+        let back = journal.record(*run, &scenario()).unwrap_or_else(|error| panic!("{context}: {error}"));
         assert_eq!(format!("{back:?}"), format!("{record:?}"), "{context}");
     }
 }
 
 #[test]
 fn all_complete_runs_of_a_truncated_file_are_used() {
-    let file = TestFile::new("truncated");
+    let file = TestFile::new();
     let (bytes, ends) = file.fill();
     for length in (0..ends[1] + 20).chain((ends[1]..=bytes.len()).step_by(17)) {
         let context = format!("{length} of {} bytes", bytes.len());
@@ -112,7 +107,7 @@ fn all_complete_runs_of_a_truncated_file_are_used() {
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn a_flipped_bit_loses_the_following_runs_but_changes_none() {
-    let file = TestFile::new("flipped");
+    let file = TestFile::new();
     let (bytes, ends) = file.fill();
     for bit in (0..8 * bytes.len()).step_by(5) {
         let mut flipped = bytes.clone();
@@ -124,7 +119,7 @@ fn a_flipped_bit_loses_the_following_runs_but_changes_none() {
                 assert_contains(&mut journal, whole, &format!("bit {bit}"));
             }
             Err(error) => {
-                assert!(bit / 8 < ends[0] && matches!(error, RunnerError::Invalid(_)), "bit {bit}: {error}");
+                assert!(bit / 8 < ends[0] && error.kind() == ErrorKind::InvalidInput, "bit {bit}: {error}");
                 assert!(fs::read(&file.0).expect("the journal") == flipped, "a rejected file is not changed");
             }
         }
@@ -133,7 +128,7 @@ fn a_flipped_bit_loses_the_following_runs_but_changes_none() {
 
 #[test]
 fn other_files_are_rejected_and_not_changed() {
-    let file = TestFile::new("other");
+    let file = TestFile::new();
     let (bytes, _) = file.fill();
     let other = Experiment { engine_revision: 1_000, ..small() };
     let header = |experiment: &Experiment, shard| encode_header(experiment, shard).expect("a header").0;
@@ -155,13 +150,13 @@ fn other_files_are_rejected_and_not_changed() {
     // Runs of another file have another checksum.
     let mixed = [header(&other, Shard::ALL), bytes[header(&small(), Shard::ALL).len()..].to_vec()].concat();
     fs::write(&file.0, mixed).expect("the file can be written");
-    let (_, _, journal) = Journal::read(&file.0).expect("a file").expect("a header");
+    let (_, _, journal) = Journal::read::<Experiment>(&file.0).expect("a file").expect("a header");
     assert_eq!(journal.runs().len(), 0);
 }
 
 #[test]
 fn a_journal_without_runs_is_deleted() {
-    let file = TestFile::new("empty");
+    let file = TestFile::new();
     drop(file.open().expect("a journal"));
     assert!(!file.0.exists());
 }
@@ -175,7 +170,7 @@ fn imported_runs_must_have_the_same_results() {
     other.import(&mut one).expect("it is the same");
     let mut changed = Journal::in_memory();
     changed.add(*run, &runs()[1].1).expect("it is added");
-    assert!(matches!(other.import(&mut changed), Err(RunnerError::Invalid(_))));
+    assert!(other.import(&mut changed).is_err_and(|error| error.kind() == ErrorKind::InvalidInput));
     assert_contains(&mut other, 1, "imported");
 }
 
@@ -211,9 +206,30 @@ fn assert_unchanged(name: &str, scenario: &Scenario) {
     let mut journal = Journal::in_memory();
     for record in simulate(scenario, 1) {
         let run = RunId { combination: 5, run: 0 };
+        assert!(is_plausible(&record, scenario), "{name}");
         journal.add(run, &record).expect("it is added");
-        let back = journal.record(run, record.traffic.kinds).expect("it is there");
+        let back = journal.record(run, scenario).expect("it is there");
         assert_eq!(format!("{back:?}"), format!("{record:?}"), "{name}");
+    }
+}
+
+#[test]
+fn impossible_results_are_rejected_in_spite_of_a_valid_checksum() {
+    let forgeries: [fn(&mut RunRecord); 7] = [
+        |record| record.number += 1,
+        |record| record.counted_s = f64::NAN,
+        |record| record.traffic.lost.clear(),
+        |record| record.traffic.sent[0] = u64::MAX,
+        |record| record.outcome.wrong_opinions_ended += 1_000,
+        |record| record.outcome.crashes[0].node.0 = 99,
+        |record| record.outcome.crashes[0].at = record.outcome.end,
+    ];
+    for (number, forge) in forgeries.iter().enumerate() {
+        let (file, (id, mut record)) = (TestFile::new(), runs()[0].clone());
+        forge(&mut record);
+        file.open().expect("a journal").add(id, &record).expect("it is added");
+        let error = file.open().expect("a journal").record(id, &scenario()).expect_err("it is rejected");
+        assert!(error.to_string().contains("run 0 of cell 1 has impossible results"), "{number}: {error}");
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::{Plan, WorkUnit};
-use crate::config::Document;
+use crate::config::{Assignment, Document};
 use crate::runner::MAX_TOGETHER;
 use crate::sweep::Sweep;
 
@@ -14,9 +14,10 @@ const SMALL: &str = "duration = \"1m\"\ncluster = { nodes = 5 }\ntopology = { ki
 fn plan(topology: &str, sweeps: &[&str]) -> Result<Plan, String> {
     let mut document = Document::parse("small", SMALL).expect("it is TOML");
     document.set(&format!("topology={topology}")).expect("it can be set");
-    let sweeps: Vec<String> = sweeps.iter().map(|sweep| (*sweep).to_owned()).collect();
+    let sweeps: Vec<_> =
+        sweeps.iter().map(|axis| Assignment::parse("--sweep", axis).expect("an axis")).collect();
     let sweep = Sweep::extract(&mut document, &sweeps, &[])?;
-    Plan::of_sweep(document, Path::new("no-such-folder").into(), sweep)
+    Ok(Plan::of_sweep(document, Path::new("no-such-folder").into(), sweep)?)
 }
 
 /// The cells of each group.
@@ -71,7 +72,8 @@ fn shards_split_the_work_without_overlap() {
     let plan = plan.expect("all cells are valid");
     for (count, together) in [(1, false), (3, false), (16, false), (3, true), (16, true)] {
         let mut work: BTreeMap<u32, Vec<WorkUnit>> = BTreeMap::new();
-        for unit in plan.units() {
+        let units = |group| (0..plan.replications(group)).map(move |run| WorkUnit { group, run });
+        for unit in (0..plan.groups()).flat_map(units) {
             let shard = plan.shard_of(unit, count, together);
             assert!((1..=count).contains(&shard.number) && shard.count == count);
             work.entry(shard.number).or_default().push(unit);

@@ -47,7 +47,7 @@ impl Keyword for TransportKind {}
 
 impl DeliveryConfig {
     /// A quiet local network: 1 ms latency and no loss.
-    pub const LOCAL_NETWORK: DeliveryConfig = DeliveryConfig {
+    pub(crate) const LOCAL_NETWORK: DeliveryConfig = DeliveryConfig {
         latency: LatencyDistribution::constant(Span::from_millis(1)),
         loss: 0.0,
         duplicate: 0.0,
@@ -76,7 +76,7 @@ impl DeliveryConfig {
     }
 
     /// The share of lost messages.
-    pub fn mean_loss(&self) -> f64 {
+    pub(crate) fn mean_loss(&self) -> f64 {
         if self.transport == TransportKind::Tcp {
             return 0.0;
         }
@@ -97,12 +97,12 @@ impl DeliveryConfig {
     }
 
     /// The transport for the engine.
-    pub fn transport(&self) -> Transport {
+    pub(crate) fn transport(&self) -> Transport {
         self.rto.map_or(Transport::Udp, |rto| Transport::Tcp { rto })
     }
 
     /// Whether a message can be lost.
-    pub fn can_lose_messages(&self) -> bool {
+    pub(crate) fn can_lose_messages(&self) -> bool {
         self.loss > 0.0 || self.bursts.is_some_and(|bursts| bursts.mean_loss() > 0.0)
     }
 }

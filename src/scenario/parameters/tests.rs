@@ -8,7 +8,7 @@ fn read(system: &str, sets: &str) -> Result<Scenario, String> {
     let system = built_in::find(system).expect(system);
     let mut document = Document::parse(system.name, system.text)?;
     sets.split_whitespace().try_for_each(|set| document.set(set))?;
-    Scenario::read(&document, system.input_files())
+    Ok(Scenario::read(&document, system.input_files())?)
 }
 
 #[test]

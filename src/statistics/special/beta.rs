@@ -9,13 +9,13 @@ use super::{HUGE_SHAPE, MAX_TERMS};
 /// beta variable is at most `x`, and also that at least `a` of `a + b - 1`
 /// trials of success probability `x` succeed.
 #[must_use]
-pub fn regularised_beta(a: f64, b: f64, x: f64) -> f64 {
+pub(crate) fn regularised_beta(a: f64, b: f64, x: f64) -> f64 {
     lower_share(a, b, x, 1.0 - x)
 }
 
 /// The `x` at which `I_x(a, b)` reaches `probability`.
 #[must_use]
-pub fn inverse_regularised_beta(a: f64, b: f64, probability: f64) -> f64 {
+pub(crate) fn inverse_regularised_beta(a: f64, b: f64, probability: f64) -> f64 {
     share(inverse_log_odds(a, b, probability))
 }
 

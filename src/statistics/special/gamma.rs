@@ -7,7 +7,7 @@ use super::{HUGE_SHAPE, MAX_TERMS, NEGLIGIBLE};
 
 /// The natural logarithm of the absolute value of the gamma function.
 #[must_use]
-pub fn ln_gamma(x: f64) -> f64 {
+pub(crate) fn ln_gamma(x: f64) -> f64 {
     libm::lgamma(x)
 }
 
@@ -15,7 +15,7 @@ pub fn ln_gamma(x: f64) -> f64 {
 /// that a gamma variable of shape `a` is at most `x`, and also that a Poisson
 /// variable of mean `x` is at least `a`.
 #[must_use]
-pub fn regularised_gamma(a: f64, x: f64) -> f64 {
+pub(crate) fn regularised_gamma(a: f64, x: f64) -> f64 {
     if x <= 0.0 {
         return 0.0;
     }
@@ -31,7 +31,7 @@ pub fn regularised_gamma(a: f64, x: f64) -> f64 {
 
 /// `Q(a, x) = 1 - P(a, x)`, precise even where it is tiny.
 #[must_use]
-pub fn regularised_gamma_beyond(a: f64, x: f64) -> f64 {
+pub(crate) fn regularised_gamma_beyond(a: f64, x: f64) -> f64 {
     if x < a + 1.0 || a > HUGE_SHAPE || x == f64::INFINITY {
         return 1.0 - regularised_gamma(a, x);
     }
@@ -43,7 +43,7 @@ pub fn regularised_gamma_beyond(a: f64, x: f64) -> f64 {
 /// Solved for `ln x`, because for small shapes the answer may lie a hundred
 /// orders of magnitude below 1.
 #[must_use]
-pub fn inverse_regularised_gamma(a: f64, probability: f64) -> f64 {
+pub(crate) fn inverse_regularised_gamma(a: f64, probability: f64) -> f64 {
     if a <= 0.0 || probability <= 0.0 {
         return 0.0;
     }

@@ -12,7 +12,7 @@ use crate::statistics::Interval;
 /// Source: F. Garwood, "Fiducial limits for the Poisson distribution",
 /// Biometrika 28 (1936), as gamma quantiles.
 #[must_use]
-pub fn poisson_limits(count: f64, tail: f64) -> Interval {
+pub(crate) fn poisson_limits(count: f64, tail: f64) -> Interval {
     let count = count.max(0.0);
     Interval {
         low: inverse_regularised_gamma(count, tail),
@@ -41,7 +41,7 @@ pub fn clopper_pearson(successes: f64, trials: f64, tail: f64) -> Interval {
 /// Nagaraja, "Order Statistics", section 7.1). A low rank below 1 or a high rank above `trials` means that no
 /// observation bounds the quantile.
 #[must_use]
-pub fn order_ranks(trials: f64, level: f64, tail: f64) -> Interval {
+pub(crate) fn order_ranks(trials: f64, level: f64, tail: f64) -> Interval {
     Interval { low: rank_reached(trials, level, 1.0 - tail), high: rank_reached(trials, level, tail) }
 }
 

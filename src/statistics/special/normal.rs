@@ -7,7 +7,7 @@ use super::root::rising_root;
 /// The standard normal distribution function, by the complementary error
 /// function so that small tails keep their digits.
 #[must_use]
-pub fn normal_cdf(z: f64) -> f64 {
+pub(crate) fn normal_cdf(z: f64) -> f64 {
     0.5 * libm::erfc(-z / SQRT_2)
 }
 
@@ -16,7 +16,7 @@ pub fn normal_cdf(z: f64) -> f64 {
 /// Start: Abramowitz & Stegun 26.2.23, good to 4.5e-4. Each Halley step on the
 /// tail probability triples the digits, so three reach full precision.
 #[must_use]
-pub fn normal_quantile(probability: f64) -> f64 {
+pub(crate) fn normal_quantile(probability: f64) -> f64 {
     if probability <= 0.0 {
         return f64::NEG_INFINITY;
     }
@@ -55,7 +55,7 @@ const FAR: f64 = 20.0;
 ///
 /// `1 - cdf` is 0 from z = 8.3 on, and the tail itself underflows at z = 38.
 #[must_use]
-pub fn log_normal_tail(z: f64) -> f64 {
+pub(crate) fn log_normal_tail(z: f64) -> f64 {
     if z < 0.0 {
         return libm::log1p(-normal_cdf(z));
     }
@@ -71,7 +71,7 @@ pub fn log_normal_tail(z: f64) -> f64 {
 /// The value that a standard normal variable exceeds with probability exp(−`depth`). Infinite at 0, otherwise
 /// finite.
 #[must_use]
-pub fn normal_quantile_of_depth(depth: f64) -> f64 {
+pub(crate) fn normal_quantile_of_depth(depth: f64) -> f64 {
     /// Limits `depth`, so that squares do not overflow.
     const DEEPEST: f64 = 1e300;
     if depth <= 0.0 {

@@ -130,7 +130,8 @@ fn an_argument_that_every_case_overrides_is_rejected() {
         let text = format!("{}{cases}", super::SMALL);
         let mut document = crate::config::Document::parse("a.toml", &text).expect("TOML");
         document.set("seed=7").expect("a value");
-        let error = super::Sweep::extract(&mut document, &[], &[]).err().unwrap_or_default();
+        let error =
+            super::Sweep::extract(&mut document, &[], &[]).err().map(String::from).unwrap_or_default();
         assert_eq!(
             error.contains("`--set seed=7` has no effect: every case sets `seed`"),
             is_rejected,

@@ -75,7 +75,7 @@ fn arguments_without_effect_are_rejected() {
     ] {
         let mut document = crate::config::Document::parse("a.toml", &text).expect("TOML");
         document.set(set).expect("a value");
-        let page = super::Sweep::extract(&mut document, &[], &[]).expect_err(set);
+        let page = super::Sweep::extract(&mut document, &[], &[]).expect_err(set).to_string();
         assert!(shows(&page, words) && page.contains("write --sweep"), "{page}");
     }
 }

@@ -2,7 +2,8 @@
 
 use super::{RandomText, SMALL, extract, input_files, selected_positions, shows};
 use crate::config::formula::{Formula, FormulaError};
-use crate::config::{Document, SourceLocation, Value, ValueKind};
+use crate::config::{Document, Value, ValueKind};
+use crate::error::SourceLocation;
 use crate::scenario::Scenario;
 
 fn parsed(text: &str) -> Result<Formula, FormulaError> {

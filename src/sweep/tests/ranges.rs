@@ -2,9 +2,8 @@
 
 use super::RandomText;
 use crate::config::ValueKind;
-use crate::sweep::Sweep;
-use crate::sweep::ranges;
 use crate::sweep::ranges::RangeError;
+use crate::sweep::{Sweep, ranges};
 
 /// The values of a range in a sweep.
 fn values(text: &str) -> Result<Vec<ValueKind>, RangeError> {

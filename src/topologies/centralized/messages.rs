@@ -18,7 +18,7 @@ pub(super) enum Message {
 
 /// A message in four bytes. Large runs need most of their memory for heartbeats in flight.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub struct PackedMessage(u32);
+pub(crate) struct PackedMessage(u32);
 
 /// The names of the kinds of messages. Packed messages contain the index.
 pub(super) const MESSAGE_KINDS: &[&str] = &["heartbeat", "reply", "vote", "role", "role_request"];

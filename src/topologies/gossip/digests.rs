@@ -18,7 +18,7 @@ const INCLUDED: u16 = 2;
 /// How many entries a message has, in three bytes. This keeps messages small, and is enough because every member has
 /// a table of all others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct EntryCount([u8; 3]);
+pub(crate) struct EntryCount([u8; 3]);
 
 impl EntryCount {
     pub(super) fn new(number: usize) -> EntryCount {

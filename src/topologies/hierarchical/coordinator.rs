@@ -15,7 +15,7 @@ use crate::topologies::shared::quorum::Vote;
 
 /// The state of a coordinator.
 #[derive(Clone, Debug)]
-pub struct Coordinator {
+pub(crate) struct Coordinator {
     /// The members of its region.
     region: Range<u32>,
     /// `None` if the region has one coordinator, which is always active.

@@ -10,7 +10,7 @@ use crate::topologies::shared::quorum::{QuorumState, Vote};
 
 /// The state of a global monitor.
 #[derive(Clone, Debug)]
-pub struct Global {
+pub(crate) struct Global {
     regions: Vec<Region>,
     /// For each coordinator, whether it is considered dead.
     dead_coordinators: Vec<bool>,

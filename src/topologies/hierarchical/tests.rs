@@ -1,6 +1,7 @@
 use super::uplink::Reporting;
 use super::*;
-use crate::config::{Diagnostics, Document, Table, read_table};
+use crate::config::{Document, Table, read_table};
+use crate::error::{Diagnostics};
 use crate::topologies::recorder::Recorder;
 
 /// Two regions: n0 and n1, and n2.

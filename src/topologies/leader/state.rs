@@ -6,7 +6,7 @@ use crate::engine::traits::ElectionRole;
 use crate::topologies::DueTime;
 
 /// The state of a member. A restart deletes all of it.
-pub struct MemberState {
+pub(crate) struct MemberState {
     pub(super) role: ElectionRole,
     /// The newest known term.
     pub(super) term: u32,

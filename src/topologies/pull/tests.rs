@@ -32,7 +32,7 @@ fn the_monitor_watches_and_probes_each_member() {
     assert_eq!(monitor.take_output(), expected);
     let (mut monitor, _) = probing();
     let expected =
-        "to n1: ProbeRequest(Process)\nwake at 6.000000001s for ProbeTimeout(NodeId(1), Time(5000000000))";
+        "to n1: ProbeRequest\nwake at 6.000000001s for ProbeTimeout(NodeId(1), Time(5000000000))";
     assert_eq!(monitor.take_output(), expected);
 }
 
@@ -46,7 +46,7 @@ fn a_member_replies_to_a_probe() {
         member.at(5_100),
         monitor,
         time(5_000),
-        Message::ProbeRequest(ProbeDepth::Process),
+        Message::ProbeRequest,
     );
     assert_eq!(member.take_output(), "to m0: ProbeReply(Time(5000000000))");
 }
@@ -90,7 +90,7 @@ fn a_refused_connection_is_a_missed_reply_at_once_and_only_once() {
         monitor.at(5_020),
         N1,
         time(5_000),
-        Message::ProbeRequest(ProbeDepth::Process),
+        Message::ProbeRequest,
     );
     assert_eq!(monitor.take_output(), "no reply from n1 since 5.02s");
     config().on_timer(&mut state, monitor.at(6_000), Timer::ProbeTimeout(N1, time(5_000)));
@@ -108,7 +108,7 @@ fn a_late_refusal_does_not_end_a_later_probe() {
         monitor.at(10_100),
         N1,
         time(5_000),
-        Message::ProbeRequest(ProbeDepth::Process),
+        Message::ProbeRequest,
     );
     assert_eq!(monitor.take_output(), "", "that probe has timed out already");
     config().on_timer(&mut state, monitor.at(11_000), Timer::ProbeTimeout(N1, time(10_000)));
@@ -120,7 +120,7 @@ fn a_late_refusal_does_not_end_a_later_probe() {
         monitor.at(20_100),
         N1,
         time(19_900),
-        Message::ProbeRequest(ProbeDepth::Process),
+        Message::ProbeRequest,
     );
     let reply = Message::ProbeReply(time(19_900));
     config().on_message(&mut restarted, monitor.at(20_100), N1, time(20_000), reply);
@@ -174,7 +174,7 @@ fn a_standby_probes_no_member_until_it_takes_over() {
 
 #[test]
 fn only_a_probe_of_the_application_needs_the_application() {
-    let request = Pull::message_kind(&Message::ProbeRequest(ProbeDepth::Application));
+    let request = Pull::message_kind(&Message::ProbeRequest);
     for (answered_by, kind) in [(ProbeDepth::Process, None), (ProbeDepth::Application, Some(request))] {
         let config = Pull { answered_by, ..config() };
         assert_eq!(config.properties(CLUSTER).application_message, kind, "{answered_by:?}");
@@ -194,7 +194,7 @@ fn a_member_that_watches_the_monitors_probes_them() {
     assert_eq!(member.take_output(), expected);
     with_watched_monitors().on_timer(&mut state, member.at(5_000), Timer::Probe(m0, DueTime(time(5_000))));
     let expected =
-        "to m0: ProbeRequest(Process)\nwake at 6.000000001s for ProbeTimeout(NodeId(2), Time(5000000000))";
+        "to m0: ProbeRequest\nwake at 6.000000001s for ProbeTimeout(NodeId(2), Time(5000000000))";
     assert_eq!(member.take_output(), expected);
     // It replies to the monitor while its own probe is open.
     with_watched_monitors().on_message(
@@ -202,7 +202,7 @@ fn a_member_that_watches_the_monitors_probes_them() {
         member.at(5_100),
         m0,
         time(5_000),
-        Message::ProbeRequest(ProbeDepth::Process),
+        Message::ProbeRequest,
     );
     assert_eq!(member.take_output(), "to m0: ProbeReply(Time(5000000000))");
     with_watched_monitors().on_timer(&mut state, member.at(6_000), Timer::ProbeTimeout(m0, time(5_000)));
@@ -227,7 +227,7 @@ fn a_monitor_replies_to_members_that_watch_it() {
         monitor.at(100),
         N1,
         time(50),
-        Message::ProbeRequest(ProbeDepth::Process),
+        Message::ProbeRequest,
     );
     assert_eq!(monitor.take_output(), "to n1: ProbeReply(Time(50000000))");
     let properties = with_watched_monitors().properties(CLUSTER);

@@ -13,7 +13,7 @@ use crate::units::time::{Span, Time};
 crate::table! {
     /// The keys that all topologies have.
     #[derive(Copy)]
-    pub struct HeartbeatSchedule {
+    pub(crate) struct HeartbeatSchedule {
         /// The time between two heartbeats or probes of a node.
         pub interval: Span = default(Span::SECOND).above(0).or("`\"1s\"`, for `leader` `\"50ms\"`"),
         /// Each node starts at a random time within the interval, or all at the same time.
@@ -32,7 +32,7 @@ crate::table! {
 /// When the first heartbeat is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Phase {
+pub(crate) enum Phase {
     /// At a random time in the first interval, different for each node.
     Random,
     /// At the start, by all nodes at the same time.
@@ -42,7 +42,7 @@ pub enum Phase {
 /// What the interval is measured from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum IntervalMode {
+pub(crate) enum IntervalMode {
     /// From the time at which the previous heartbeat was due.
     FixedRate,
     /// From the time at which the previous heartbeat was complete.
@@ -55,7 +55,7 @@ impl Keyword for MissedTimers {}
 
 /// When a periodic timer was due according to the schedule, without jitter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct DueTime(pub Time);
+pub(crate) struct DueTime(pub Time);
 
 impl HeartbeatSchedule {
     fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
@@ -73,7 +73,7 @@ impl HeartbeatSchedule {
 
     /// Sets the first timer for `member`. That is this node itself, or a member that it probes. Each member has its
     /// own random phase, which does not depend on who sets the timer.
-    pub fn start<T: Topology>(
+    pub(crate) fn start<T: Topology>(
         &self,
         context: &mut impl Context<T>,
         member: NodeId,
@@ -83,7 +83,7 @@ impl HeartbeatSchedule {
     }
 
     /// The same if `others` before this node have a timer for the same member. Each of them gets a different phase.
-    pub fn start_nth<T: Topology>(
+    pub(crate) fn start_nth<T: Topology>(
         &self,
         context: &mut impl Context<T>,
         member: NodeId,
@@ -108,7 +108,7 @@ impl HeartbeatSchedule {
 
     /// Sets the next timer when one expires, if the schedule does not depend on the completion of the heartbeat.
     #[inline(always)]
-    pub fn on_timer<T: Topology>(
+    pub(crate) fn on_timer<T: Topology>(
         &self,
         context: &mut impl Context<T>,
         member: NodeId,
@@ -133,7 +133,7 @@ impl HeartbeatSchedule {
 
     /// Sets the next timer when a heartbeat is complete, if the schedule depends on that.
     #[inline]
-    pub fn on_completed<T: Topology>(
+    pub(crate) fn on_completed<T: Topology>(
         &self,
         context: &mut impl Context<T>,
         member: NodeId,
@@ -144,7 +144,7 @@ impl HeartbeatSchedule {
     }
 
     /// The same if the heartbeat was complete at `end`, which can be in the past.
-    pub fn on_completed_at<T: Topology>(
+    pub(crate) fn on_completed_at<T: Topology>(
         &self,
         context: &mut impl Context<T>,
         member: NodeId,
@@ -158,7 +158,7 @@ impl HeartbeatSchedule {
     }
 
     /// Sets the next timer for a node that can stop its heartbeats at any time. Returns when it is due.
-    pub fn schedule_next<T: Topology>(
+    pub(crate) fn schedule_next<T: Topology>(
         &self,
         context: &mut impl Context<T>,
         member: NodeId,
@@ -184,7 +184,7 @@ impl HeartbeatSchedule {
     }
 
     /// Heartbeats by the schedule of `member`, without replies.
-    pub fn exchange(&self, member: NodeId, DueTime(due): DueTime) -> Exchange {
+    pub(crate) fn exchange(&self, member: NodeId, DueTime(due): DueTime) -> Exchange {
         Exchange {
             kind: 0,
             extra_bytes: 0,
@@ -199,7 +199,7 @@ impl HeartbeatSchedule {
     }
 
     /// What the interval is measured from, given when a heartbeat is `complete`.
-    pub fn interval_start(&self, complete: IntervalStart) -> IntervalStart {
+    pub(crate) fn interval_start(&self, complete: IntervalStart) -> IntervalStart {
         match self.schedule {
             IntervalMode::FixedRate => IntervalStart::Due,
             IntervalMode::FixedDelay => complete,
@@ -208,18 +208,23 @@ impl HeartbeatSchedule {
 
     /// The random time until the next heartbeat of `member`. Sender and receiver get the same result for the same
     /// `at`.
-    pub fn draw_interval<T: Topology>(&self, context: &impl Context<T>, member: NodeId, at: Time) -> Span {
+    pub(crate) fn draw_interval<T: Topology>(
+        &self,
+        context: &impl Context<T>,
+        member: NodeId,
+        at: Time,
+    ) -> Span {
         self.period().draw(context.random_at(RandomPurpose::Jitter, member, at))
     }
 
     /// The minimum and the maximum of [`HeartbeatSchedule::draw_interval`].
-    pub fn interval_range(&self) -> MinMax<Span> {
+    pub(crate) fn interval_range(&self) -> MinMax<Span> {
         let MinMax { min, max } = self.jitter.unwrap_or_default();
         MinMax { min: self.interval.scaled(1.0 + min), max: self.interval.scaled(1.0 + max) }
     }
 
     /// Whether heartbeats have no jitter.
-    pub fn has_no_jitter(&self) -> bool {
+    pub(crate) fn has_no_jitter(&self) -> bool {
         self.jitter.is_none()
     }
 
@@ -237,28 +242,23 @@ impl HeartbeatSchedule {
     }
 
     /// How much jitter lengthens the interval on average, as a share of it.
-    pub fn mean_jitter(&self) -> f64 {
+    pub(crate) fn mean_jitter(&self) -> f64 {
         let MinMax { min, max } = self.jitter.unwrap_or_default();
         if self.schedule == IntervalMode::FixedDelay { f64::midpoint(min, max) } else { 0.0 }
     }
 
     /// Whether heartbeats have a fixed rate without jitter.
-    pub fn is_strict_fixed_rate(&self) -> bool {
+    pub(crate) fn is_strict_fixed_rate(&self) -> bool {
         self.schedule == IntervalMode::FixedRate && self.jitter.is_none()
     }
 
     /// Whether heartbeats have a fixed rate without jitter, and each member has its own phase.
-    pub fn is_fixed_rate_in_random_phase(&self) -> bool {
+    pub(crate) fn is_fixed_rate_in_random_phase(&self) -> bool {
         self.phase == Phase::Random && self.is_strict_fixed_rate()
     }
 
-    /// Whether heartbeats have a fixed delay without jitter.
-    pub fn is_strict_fixed_delay(&self) -> bool {
-        self.schedule == IntervalMode::FixedDelay && self.jitter.is_none()
-    }
-
     /// The properties of a topology in which each member sends heartbeats by this schedule.
-    pub fn properties(&self) -> Properties {
+    pub(crate) fn properties(&self) -> Properties {
         Properties {
             phase_interval: (self.phase == Phase::Random).then_some(self.interval),
             ..Properties::default()

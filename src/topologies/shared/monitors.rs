@@ -49,7 +49,7 @@ impl Keyword for Redundancy {}
 
 /// What monitors send to each other, and what they exchange with members about their role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum MonitorMessage {
+pub(crate) enum MonitorMessage {
     /// The opinion of the sender about a member.
     Vote(Vote),
     /// The active monitor, as far as the sender knows.

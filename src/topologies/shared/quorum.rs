@@ -26,7 +26,7 @@ pub(in crate::topologies) struct Quorum {
 
 /// The opinion of one observer about one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Vote {
+pub(crate) struct Vote {
     /// The node that the vote is about.
     pub subject: NodeId,
     /// Whether the voter considers it dead.

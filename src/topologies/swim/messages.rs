@@ -9,7 +9,7 @@ use crate::topologies::DueTime;
 
 /// A message, which can carry updates in a payload.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub struct Message {
+pub(crate) struct Message {
     pub(super) kind: MessageKind,
     /// How many updates the payload contains. Without updates there is no payload.
     updates: u16,
@@ -49,7 +49,7 @@ pub(super) enum MessageKind {
 
 /// What one member reports to others about a member.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub struct Update {
+pub(crate) struct Update {
     pub(super) member: NodeId,
     /// The member that found it out.
     pub(super) reported_by: NodeId,
@@ -68,7 +68,7 @@ pub(super) enum MemberStatus {
 
 /// What a member sets timers for.
 #[derive(Clone, Copy, Debug)]
-pub enum Timer {
+pub(crate) enum Timer {
     /// The next probe is due.
     Probe(DueTime),
     /// The probe timeout has expired: other members are asked to ping the target.

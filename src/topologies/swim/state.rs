@@ -11,7 +11,7 @@ use crate::units::time::{Span, Time};
 
 /// The state of one member.
 #[derive(Clone, Debug)]
-pub struct MemberState {
+pub(crate) struct MemberState {
     pub(super) probe: Probe,
     pub(super) cursor: ProbeCursor,
     /// My own incarnation. Only I can raise it, to refute a suspicion.

@@ -4,9 +4,7 @@ use std::fs;
 use std::panic::{UnwindSafe, catch_unwind};
 use std::path::Path;
 
-use hbsim::config::Document;
-use hbsim::scenario::Scenario;
-use hbsim::sweep::Sweep;
+use hbsim::internals::{Document, Scenario, Sweep};
 
 use crate::golden::scenarios;
 use crate::program::project;
@@ -124,10 +122,11 @@ struct Counts {
 
 impl Counts {
     /// Reads a damaged file, and fails if that panics.
-    fn add(&mut self, bytes: &[u8], read: impl FnOnce() -> Result<(), String> + UnwindSafe) {
+    fn add(&mut self, bytes: &[u8], read: impl FnOnce() -> Result<(), hbsim::Error> + UnwindSafe) {
         match catch_unwind(read) {
             Ok(Ok(())) => self.accepted += 1,
-            Ok(Err(message)) => {
+            Ok(Err(error)) => {
+                let message = error.to_string();
                 self.rejected += 1;
                 assert!(message.contains("--> damaged.toml"), "{message}");
                 assert!(message.contains("nothing was run"), "{message}");

@@ -1,6 +1,6 @@
 //! Packet loss: the cause `loss`.
 
-use hbsim::engine::outcome::run_outcome::Cause::{Loss, ReportedByOther};
+use hbsim::internals::Cause::{Loss, ReportedByOther};
 
 use super::WrongOpinions::{Causes, Rows};
 use super::{Case, check};

@@ -3,8 +3,8 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use hbsim::engine::outcome::run_outcome::{Cause, MissingCounts};
-use hbsim::metrics::{Estimates, Metric, RunRecord};
+use hbsim::Metric;
+use hbsim::internals::{Cause, Estimates, MissingCounts, RunRecord};
 
 use super::{run, scenario};
 use crate::choices::Choices;

@@ -3,8 +3,8 @@
 use std::fs;
 use std::path::Path;
 
-use hbsim::output::{Summary, write_csv};
-use hbsim::runner::{CellResult, Journal, Plan};
+use hbsim::Session;
+use hbsim::internals::StoredResults;
 
 use crate::program::{ProgramOutput, hbsim, hbsim_ok, scratch, utf8};
 
@@ -67,14 +67,8 @@ fn the_stored_records_are_enough_to_compute_the_summary() {
         let out = folder.join(name);
         hbsim_ok(&["run", name, "--set", set, "--replications", "3", "--all-columns", "--out", utf8(&out)]);
         let summary = read(&out.join("summary.csv"));
-        let journal = Journal::read(&out.join("records.part")).expect("the records");
-        let (experiment, _, mut journal) = journal.expect("a header");
-        let plan = Plan::of_scenarios(experiment.read_scenarios().expect("a scenario"), false);
-        let result = CellResult::read(&plan, 0, None, &mut journal).expect("the runs");
-        let CellResult { scenario, records, .. } = result;
-        let mut table = Vec::new();
-        write_csv(&Summary::table([&Summary::of(&scenario, &records)]), true, &mut table).expect("a table");
-        assert_eq!(String::from_utf8(table).as_deref(), Ok(&summary[..]), "{name}");
+        let report = StoredResults::open(&out).and_then(|results| results.report(&Session::new()));
+        assert_eq!(report.expect("a report").to_csv(true), summary, "{name}");
     }
 }
 

@@ -2,8 +2,7 @@
 
 use std::fs;
 
-use hbsim::config::Document;
-use hbsim::scenario::Scenario;
+use hbsim::internals::{Document, Scenario};
 
 use crate::golden::scenarios;
 use crate::program::{hbsim_ok, project};
@@ -40,11 +39,11 @@ fn the_rich_scenarios_use_all_kinds_and_most_keys() {
     let files = rich_scenarios();
     let text: String =
         files.iter().map(|file| fs::read_to_string(project().join(file)).expect("a scenario")).collect();
-    let kinds = hbsim::latencies::DistributionKind::KINDS
+    let kinds = hbsim::internals::DistributionKind::KINDS
         .iter()
-        .chain(hbsim::topologies::TopologyConfig::KINDS)
-        .chain(hbsim::detectors::DetectorKind::KINDS)
-        .chain(hbsim::faults::FaultConfig::KINDS);
+        .chain(hbsim::internals::TopologyConfig::KINDS)
+        .chain(hbsim::internals::DetectorKind::KINDS)
+        .chain(hbsim::internals::FaultConfig::KINDS);
     for kind in kinds {
         assert!(text.contains(&format!("kind = \"{kind}\"")), "no scenario has kind = \"{kind}\"");
     }

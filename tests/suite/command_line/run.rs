@@ -149,7 +149,7 @@ fn traffic_adds_a_table_to_the_output_folder() {
 #[test]
 fn the_message_counts_of_all_tables_agree_for_every_topology() {
     let folder = scratch("run-messages");
-    for kind in hbsim::topologies::TopologyConfig::KINDS {
+    for kind in hbsim::internals::TopologyConfig::KINDS {
         let out = folder.join(kind);
         let detector =
             if *kind == "swim" { "" } else { "detector = { kind = 'timeout', timeout = '10s' }\n" };

@@ -118,7 +118,7 @@ fn simulated_results_do_not_depend_on_the_threads() {
 fn invalid_searches_are_rejected() {
     for (arguments, message) in [
         ("first", "--detect"),
-        ("first --detect 9s --over topology.interval", "the values are missing"),
+        ("first --detect 9s --over topology.interval", "`=` is missing"),
         ("first --detect 9s --over topology.interval=1s..soon", "`soon` is not a value of topology.interval"),
         ("first --detect 9s --over detector.mises=2,3", "did you mean `misses`?"),
         (
@@ -167,7 +167,7 @@ fn events_of_a_log_that_come_close_together_are_not_averaged_away() {
             fs::write(&file, log).expect("the log can be written");
             let result = result(&format!("--nodes 60 --false-positives 1/year {arguments} {}", utf8(&file)));
             let interval = result["recommendation"]["interval"].as_str().unwrap_or("0s");
-            interval.parse::<hbsim::units::time::Span>().expect("a duration")
+            interval.parse::<hbsim::Span>().expect("a duration")
         });
         assert!(close < spread, "{arguments}: intervals of {close} and {spread}");
     }

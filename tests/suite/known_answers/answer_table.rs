@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::fs;
 
-use hbsim::statistics::special::clopper_pearson;
+use hbsim::internals::clopper_pearson;
 
 use super::calculations::random::mean_and_error;
 use crate::program::project;

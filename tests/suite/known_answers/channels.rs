@@ -1,6 +1,6 @@
 //! Several channels at once.
 
-use hbsim::metrics::RunRecord;
+use hbsim::internals::RunRecord;
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;

@@ -1,9 +1,7 @@
 //! Comparisons of two scenarios with the same seed, which use common random numbers, against comparisons with
 //! different seeds.
 
-use hbsim::metrics::IntervalMethod;
-use hbsim::output::ComparedScenario;
-use hbsim::statistics::ComparisonEstimate;
+use hbsim::internals::{ComparedScenario, ComparisonEstimate, IntervalMethod};
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Exponential;

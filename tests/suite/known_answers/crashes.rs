@@ -3,10 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use hbsim::engine::outcome::run_outcome::WrongOpinionEnd;
-use hbsim::metrics::Metric;
-use hbsim::metrics::{Estimates, RunRecord};
-use hbsim::units::time::Span;
+use hbsim::internals::{Estimates, RunRecord, WrongOpinionEnd};
+use hbsim::{Metric, Span};
 
 use super::answer_table::AnswerTable;
 use super::experiment::{Experiment, between, crash, detection_times, runs};
@@ -49,7 +47,7 @@ fn signed_times(run: &RunRecord) -> Vec<f64> {
     let already_declared =
         run.outcome.wrong_opinions.iter().filter(|wrong| wrong.ending == WrongOpinionEnd::SubjectCrashed);
     let declared: BTreeMap<_, _> = already_declared.map(|wrong| (wrong.pair.subject, wrong.start)).collect();
-    let signed = |crash: &hbsim::engine::outcome::run_outcome::CrashRecord| {
+    let signed = |crash: &hbsim::internals::CrashRecord| {
         let time = crash.detection(crash.declared).expect("every crash is detected");
         match declared.get(&crash.node) {
             // Otherwise a heartbeat that was still on its way corrected the verdict for a while.

@@ -3,11 +3,7 @@
 use std::fmt;
 use std::path::Path;
 
-use hbsim::config::Document;
-use hbsim::engine::simulation::RunControl;
-use hbsim::metrics::RunRecord;
-use hbsim::runner::ScenarioRunner;
-use hbsim::scenario::Scenario;
+use hbsim::internals::{Document, RunControl, RunRecord, Scenario, ScenarioRunner};
 
 /// A distribution of latencies or pauses, in seconds.
 #[derive(Clone, Copy, Debug)]

@@ -3,11 +3,7 @@
 //! An observer declares a member dead one timeout after it received its last heartbeat. So the time of the
 //! verdict less the timeout shows when that heartbeat arrived: at half of the observers and at all.
 
-use hbsim::config::{Document, FileLoader};
-use hbsim::engine::simulation::RunControl;
-use hbsim::metrics::RunRecord;
-use hbsim::runner::ScenarioRunner;
-use hbsim::scenario::Scenario;
+use hbsim::internals::{Document, FileLoader, RunControl, RunRecord, Scenario, ScenarioRunner};
 
 use super::answer_table::AnswerTable;
 use super::calculations::gossip_reference::Gossip;

@@ -6,8 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use hbsim::engine::outcome::run_outcome::WrongOpinionEnd;
-use hbsim::metrics::RunRecord;
+use hbsim::internals::{RunRecord, WrongOpinionEnd};
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;

@@ -1,7 +1,7 @@
 //! Hierarchical detection: number of messages, detection time, and how long a region is unmonitored after its
 //! coordinator crashed.
 
-use hbsim::metrics::RunRecord;
+use hbsim::internals::RunRecord;
 
 use super::answer_table::AnswerTable;
 use super::experiment::{between, crash, detection_times, read, runs, s, simulate};

@@ -1,6 +1,6 @@
 //! Wrong opinions because of latency: how probable is it that all heartbeats of a timeout are late?
 
-use hbsim::engine::traits::Latency;
+use hbsim::internals::Latency;
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{self, LogNormal};

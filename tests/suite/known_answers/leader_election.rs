@@ -1,7 +1,6 @@
 //! Leader election: when the first follower detects a crashed leader, and when an isolated leader steps down.
 
-use hbsim::engine::outcome::run_outcome::Leadership;
-use hbsim::metrics::RunRecord;
+use hbsim::internals::{Leadership, RunRecord};
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{Constant, Uniform};

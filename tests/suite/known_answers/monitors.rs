@@ -1,8 +1,8 @@
 //! Several monitors: how often a quorum of them is wrong, and how long nodes are unmonitored until a standby
 //! takes over.
 
-use hbsim::metrics::RunRecord;
-use hbsim::units::time::Time;
+use hbsim::Time;
+use hbsim::internals::RunRecord;
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;

@@ -1,8 +1,8 @@
 //! Partitions: which messages they block, which wrong opinions they cause, and how long both sides act
 //! against each other.
 
-use hbsim::metrics::RunRecord;
-use hbsim::units::time::{Span, Time};
+use hbsim::internals::RunRecord;
+use hbsim::{Span, Time};
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;

@@ -1,7 +1,6 @@
 //! Pauses of nodes and of the monitor.
 
-use hbsim::engine::outcome::run_outcome::Cause;
-use hbsim::metrics::RunRecord;
+use hbsim::internals::{Cause, RunRecord};
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{self, Constant, Exponential, LogNormal, Toml, Uniform};

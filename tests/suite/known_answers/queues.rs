@@ -1,7 +1,6 @@
 //! A monitor that needs time for each heartbeat.
 
-use hbsim::engine::outcome::run_outcome::{WrongOpinion, WrongOpinionEnd};
-use hbsim::metrics::RunRecord;
+use hbsim::internals::{RunRecord, WrongOpinion, WrongOpinionEnd};
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;

@@ -1,9 +1,8 @@
 //! The times of crashes and pauses depend on the faults, the seed and the node only, not on topology and
 //! detector.
 
-use hbsim::engine::cluster::NodeId;
-use hbsim::metrics::RunRecord;
-use hbsim::units::time::Time;
+use hbsim::Time;
+use hbsim::internals::{NodeId, RunRecord};
 
 use super::experiment::{crash, read, s, simulate};
 

@@ -3,7 +3,8 @@
 //! Only short good periods and wrong opinions fit into such a run, so the mean of complete ones would be far
 //! too small. Total time divided by the number of events is right.
 
-use hbsim::metrics::{Estimates, Metric, RunRecord};
+use hbsim::Metric;
+use hbsim::internals::{Estimates, RunRecord};
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;

@@ -4,8 +4,7 @@
 //! All tests use the protocol of the SWIM paper: without Lifeguard, gossip messages and push-pull. A probe
 //! fails one interval after it began.
 
-use hbsim::engine::outcome::run_outcome::Cause;
-use hbsim::metrics::RunRecord;
+use hbsim::internals::{Cause, RunRecord};
 
 use super::answer_table::AnswerTable;
 use super::calculations::swim_probes::Order::{self, Random, Shuffled};

@@ -1,6 +1,6 @@
 //! Failed probes of SWIM with `tcp_fallback`.
 
-use hbsim::engine::outcome::run_outcome::Cause;
+use hbsim::internals::Cause;
 
 use super::answer_table::AnswerTable;
 use super::calculations::swim_probes::false_suspicion;

@@ -1,6 +1,6 @@
 //! TCP: a lost message is sent again and arrives late, and messages after it wait.
 
-use hbsim::metrics::RunRecord;
+use hbsim::internals::RunRecord;
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;

@@ -1,7 +1,6 @@
 //! The formula of `src/theory/wrong_opinions.rs`, which `hbsim explain` uses, against simulations.
 
-use hbsim::scenario::Scenario;
-use hbsim::theory::wrong_opinions_per_pair_day;
+use hbsim::internals::{Scenario, wrong_opinions_per_pair_day};
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{self, Constant, Exponential, Toml, Uniform};

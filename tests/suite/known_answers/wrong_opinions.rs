@@ -1,8 +1,7 @@
 //! Wrong opinions about one living node: how often, and for how long.
 
-use hbsim::engine::outcome::run_outcome::WrongOpinionEnd;
-use hbsim::metrics::Metric;
-use hbsim::metrics::{Estimates, RunRecord};
+use hbsim::Metric;
+use hbsim::internals::{Estimates, RunRecord, WrongOpinionEnd};
 
 use super::answer_table::AnswerTable;
 use super::experiment::{Experiment, runs};

@@ -4,8 +4,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use hbsim::config::Document;
-use hbsim::scenario::Scenario;
+use hbsim::internals::{Document, Scenario};
 use toml::{Table, Value};
 
 use super::{files_in, not_in_schema, schema, table_of};

@@ -3,7 +3,7 @@
 
 use std::fs;
 
-use hbsim::runner::Journal;
+use hbsim::internals::{Experiment, Journal};
 
 use super::{RESUME, RUNS, Random, SWEEP, TestFolder, assert_same_files};
 
@@ -30,8 +30,9 @@ fn damaged_runs_are_repeated_with_a_note() {
             bytes[position] ^= 1 << random.below(8);
         }
         fs::write(folder.path("out.journal"), &bytes).expect("the journal can be written");
-        let journal =
-            Journal::read(&folder.path("out.journal")).expect("a journal").expect("a complete header");
+        let journal = Journal::read::<Experiment>(&folder.path("out.journal"))
+            .expect("a journal")
+            .expect("a complete header");
         let note = match journal.2.lost_bytes() {
             0 => String::new(),
             lost => format!(

@@ -2,6 +2,7 @@
 
 use core::f64::consts::{LOG10_2, LOG10_E};
 
+use crate::statistics::special::log_normal_tail;
 use super::*;
 
 const MODELS: [Model; 3] = [Model::Normal, Model::Logistic, Model::Exponential];
@@ -96,6 +97,27 @@ fn without_variation_phi_is_zero_or_infinite() {
     for model in [Model::Normal, Model::Logistic] {
         for (silence, phi) in [(0.9, 0.0), (1.0, 0.0), (1.1, f64::INFINITY)] {
             assert_eq!(model.phi(silence, 1.0, 0.0), phi, "{model:?}");
+        }
+    }
+}
+
+impl Model {
+    /// φ after a silence of `silence`, in the same unit as `mean` and `deviation`.
+    fn phi(self, silence: f64, mean: f64, deviation: f64) -> f64 {
+        if self == Model::Exponential {
+            return silence / (mean * LN_10);
+        }
+        if deviation == 0.0 {
+            return if silence > mean { f64::INFINITY } else { 0.0 };
+        }
+        let y = (silence - mean) / deviation;
+        match self {
+            Model::Normal => -log_normal_tail(y) / LN_10,
+            _ => {
+                // ln(1 + exp(exponent)) without overflow.
+                let exponent = logistic_exponent(y).0;
+                (exponent.max(0.0) + libm::log1p(libm::exp(-exponent.abs()))) / LN_10
+            }
         }
     }
 }

@@ -3,9 +3,9 @@
 use super::*;
 use crate::detectors::timeout::Timeout;
 use crate::engine::cluster::Cluster;
+use crate::engine::monitoring::verdict_policy::{MassFailureAlarm, VerdictRate};
 use crate::engine::monitoring::{
-    AtDeadline, CheckSchedule, HeartbeatTimestamp, MassFailureAlarm, MonitoringPolicy, PauseGuard,
-    VerdictPolicy, VerdictRate,
+    AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, PauseGuard, VerdictPolicy,
 };
 use crate::engine::outcome::Scorer;
 use crate::engine::rng::RandomStreams;

@@ -2,9 +2,10 @@
 
 use super::*;
 use crate::engine::cluster::Cluster;
+use crate::engine::monitoring::verdict_policy::{MassFailureAlarm, VerdictRate};
 use crate::engine::monitoring::{
-    AtDeadline, CheckSchedule, HeartbeatTimestamp, MassFailureAlarm, MonitoringPolicy, Notification,
-    VerdictLimit, VerdictPolicy, VerdictRate,
+    AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, Notification, VerdictLimit,
+    VerdictPolicy,
 };
 use crate::engine::outcome::Scorer;
 use crate::engine::outcome::run_outcome::Outcome;

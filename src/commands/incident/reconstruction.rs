@@ -4,19 +4,19 @@
 
 use std::ops::RangeInclusive;
 
-use super::settings::{Setting, Settings};
 use crate::config::InputFiles;
 use crate::engine::cluster::NodeId;
+use crate::engine::control::RunControl;
 use crate::engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
 use crate::engine::outcome::run_outcome::{Cause, Outcome, WrongOpinion};
-use crate::engine::simulation::RunControl;
+use crate::error::Error;
 use crate::logs::{Excerpt, Measurements};
-use crate::runner::{RunCost, RunnerError, ScenarioRunner};
+use crate::output::{ALARM_MARGIN_SECONDS, Reproduction};
+use crate::runner::{RunCost, ScenarioRunner};
 use crate::scenario::{Scenario, use_conditions_file};
+use crate::tuning::{Setting, Settings};
 use crate::units::time::Span;
 
-/// How far the time of an alarm may be from the moment at which the node was declared dead.
-pub const ALARM_MARGIN_SECONDS: f64 = 300.0;
 /// The number of runs, and the simulated events that they may take together.
 const RUNS: RangeInclusive<u32> = 10..=500;
 const EVENTS: f64 = 3e6;
@@ -24,29 +24,15 @@ const EVENTS: f64 = 3e6;
 const NODE: NodeId = NodeId(0);
 
 /// A scenario in which one node experiences the logs around an alarm.
-pub struct Reconstruction {
+pub(crate) struct Reconstruction {
     /// The part of the logs.
     pub excerpt: Excerpt,
     settings: Settings,
 }
 
-/// The false positive that is nearest to the alarm.
-pub struct Reproduction {
-    /// The run that contains it.
-    pub run: u32,
-    /// The outcome of this run.
-    pub outcome: Outcome,
-    /// The first wrong opinion about the node.
-    pub wrong_opinion: WrongOpinion,
-    /// How many runs have a false positive at about this time.
-    pub affected_runs: usize,
-    /// The shortest timeout with which no run has it; `None` if the system allows none.
-    pub remedy: Option<Setting>,
-}
-
 impl Reconstruction {
     /// Replaces the faults and the conditions of a scenario by the logs around the time `alarm`.
-    pub fn new(scenario: Scenario, logs: &Measurements, alarm: &str) -> Result<Self, String> {
+    pub(crate) fn new(scenario: Scenario, logs: &Measurements, alarm: &str) -> Result<Self, Error> {
         let scenario =
             Scenario { conditions: None, faults: Vec::new(), expectations: Vec::new(), ..scenario };
         // In this document, the search can also change the keys that the command line has set.
@@ -76,18 +62,18 @@ impl Reconstruction {
     }
 
     /// The scenario with its current settings.
-    pub fn scenario(&self) -> &Scenario {
+    pub(crate) fn scenario(&self) -> &Scenario {
         &self.settings.current
     }
 
     /// A number of runs that takes a few seconds.
-    pub fn affordable_runs(&self) -> u32 {
+    pub(crate) fn affordable_runs(&self) -> u32 {
         let cost = RunCost::of(&ScenarioRunner { scenario: self.scenario(), by_second: false });
         ((EVENTS / cost.events) as u32).clamp(*RUNS.start(), *RUNS.end())
     }
 
     /// `None` if no run declares the node dead.
-    pub fn reproduce(&self, runs: u32, control: &RunControl) -> Result<Option<Reproduction>, RunnerError> {
+    pub(crate) fn reproduce(&self, runs: u32, control: &RunControl) -> Result<Option<Reproduction>, Error> {
         let mut outcomes =
             (0..runs).map(|run| simulate(self.scenario(), run, control)).collect::<Result<Vec<_>, _>>()?;
         let alarm = self.excerpt.alarm.unix - self.excerpt.start.unix;
@@ -122,9 +108,9 @@ impl Reconstruction {
         duration: Span,
         is_affected: &dyn Fn(&Outcome) -> bool,
         control: &RunControl,
-    ) -> Result<Option<Setting>, RunnerError> {
+    ) -> Result<Option<Setting>, Error> {
         let settings = &self.settings;
-        let tolerates = |timeout: usize, run: u32| -> Result<bool, RunnerError> {
+        let tolerates = |timeout: usize, run: u32| -> Result<bool, Error> {
             match settings
                 .at(0, timeout)
                 .and_then(|setting| settings.read(&settings.document, &setting.assignments))
@@ -171,9 +157,9 @@ fn nodes_are_independent(scenario: &Scenario) -> bool {
         && scenario.verdict.policy.is_some_and(|policy| policy.limit.is_none())
 }
 
-fn simulate(scenario: &Scenario, run: u32, control: &RunControl) -> Result<Outcome, RunnerError> {
+fn simulate(scenario: &Scenario, run: u32, control: &RunControl) -> Result<Outcome, Error> {
     let result = ScenarioRunner { scenario, by_second: false }.simulate(run, None, control);
-    Ok(result.ok_or(RunnerError::Interrupted)?.outcome)
+    Ok(result.ok_or_else(Error::interrupted)?.outcome)
 }
 
 /// The wrong opinions that observers have formed themselves about the node.

@@ -1,9 +1,11 @@
 //! Errors in a scenario file: where they are, what is wrong, and what to write instead.
 
 use std::cell::RefCell;
+use std::ops::Range;
 use std::sync::Arc;
 
 use annotate_snippets::{AnnotationKind, Level, Origin, Renderer, Snippet};
+use serde::{Serialize, Serializer};
 
 /// Where a key or a value comes from.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
@@ -34,16 +36,16 @@ pub struct SourceFile {
 }
 
 impl SourceFile {
-    pub(super) fn new(name: &str, text: &str) -> Arc<SourceFile> {
+    pub(crate) fn new(name: &str, text: &str) -> Arc<SourceFile> {
         Arc::new(SourceFile { name: name.to_owned(), text: text.to_owned() })
     }
 }
 
-/// One error.
+/// One thing that is wrong.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnostic {
     /// Where it is.
-    pub location: SourceLocation,
+    pub(crate) location: SourceLocation,
     /// What is wrong.
     pub reason: String,
     /// What to write instead.
@@ -52,7 +54,7 @@ pub struct Diagnostic {
 
 /// All errors found so far, in the order in which they were found.
 #[derive(Debug, Default)]
-pub struct Diagnostics {
+pub(crate) struct Diagnostics {
     found: RefCell<Vec<Diagnostic>>,
 }
 
@@ -67,7 +69,7 @@ const MAX_QUOTED_CHARS: usize = 100;
 
 impl Diagnostics {
     /// Adds an error.
-    pub fn add(&self, origin: &SourceLocation, reason: impl Into<String>, help: Option<String>) {
+    pub(crate) fn add(&self, origin: &SourceLocation, reason: impl Into<String>, help: Option<String>) {
         if self.count() < MAX_COUNTED {
             self.found.borrow_mut().push(Diagnostic {
                 location: origin.clone(),
@@ -78,12 +80,12 @@ impl Diagnostics {
     }
 
     /// The number of errors.
-    pub fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.found.borrow().len()
     }
 
     /// The errors sorted by location, without duplicates.
-    pub fn into_sorted(self) -> Vec<Diagnostic> {
+    pub(crate) fn into_sorted(self) -> Vec<Diagnostic> {
         let mut all = self.found.into_inner();
         all.sort_by(|a, b| a.location.sort_key().cmp(&b.location.sort_key()));
         all.dedup();
@@ -117,9 +119,49 @@ pub(super) fn render_all(name: &str, diagnostics: &[Diagnostic]) -> String {
     format!("{}{more}{count} in {name}; nothing was run", shown.collect::<String>())
 }
 
+impl Serialize for Diagnostic {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        #[derive(Serialize)]
+        struct Fields<'a> {
+            reason: &'a str,
+            help: &'a Option<String>,
+            source: Option<&'a str>,
+            range: Option<Range<usize>>,
+        }
+        Fields { reason: &self.reason, help: &self.help, source: self.source(), range: self.range() }
+            .serialize(serializer)
+    }
+}
+
 impl Diagnostic {
+    /// The name of the file that it is in, or an option such as `--set seed=x`.
+    pub fn source(&self) -> Option<&str> {
+        match &self.location {
+            SourceLocation::File { file, .. } => Some(&file.name),
+            SourceLocation::Argument(argument) => Some(argument),
+            SourceLocation::Document => None,
+        }
+    }
+
+    /// The bytes that are wrong, if it is in a file.
+    pub fn range(&self) -> Option<Range<usize>> {
+        match self.location {
+            SourceLocation::File { start, end, .. } => Some(start..end),
+            _ => None,
+        }
+    }
+
+    /// Formats an error that belongs to no document.
+    pub(super) fn render_alone(&self) -> String {
+        if self.location != SourceLocation::Document {
+            return self.render("");
+        }
+        let help = self.help.iter().flat_map(|help| help.lines());
+        help.fold(self.reason.clone(), |text, line| format!("{text}\n  = {line}"))
+    }
+
     /// Formats the error. `document` is the name of the file that it is about.
-    pub(super) fn render(&self, document: &str) -> String {
+    fn render(&self, document: &str) -> String {
         let title = Level::ERROR.primary_title(truncated(&self.reason, MAX_MESSAGE_CHARS));
         let group = match &self.location {
             SourceLocation::File { file, start, end } => {
@@ -153,7 +195,7 @@ fn replace_control_char(c: char) -> char {
 }
 
 /// A text from the user, made safe to print and short enough to quote.
-pub fn printable(text: &str) -> String {
+pub(crate) fn printable(text: &str) -> String {
     truncated(text, MAX_QUOTED_CHARS)
 }
 

@@ -6,28 +6,27 @@
 /// declared with [`table!`](crate::table).
 /// `seen as dyn Trait` adds the method `implementation()`, which returns the member as a trait object. `visited by Visitor` adds
 /// the method `visit()`, which passes the member with its own type, so that code is compiled separately for each member.
-#[macro_export]
 macro_rules! family {
     (
         $(#[doc = $about:literal])+
-        pub enum $name:ident, a $what:literal read with $context:ty
+        $vis:vis enum $name:ident, a $what:literal read with $context:ty
             $(, seen as dyn $seen:path)? $(, visited by $visitor:path)?;
         $($kind:literal => $module:ident::$member:ident,)+
     ) => {
-        $(pub mod $module; pub use $module::$member;)+
+        $(pub(crate) mod $module; pub(crate) use $module::$member;)+
 
         $crate::kinds! {
             $(#[doc = $about])+
-            pub enum $name, a $what read with $context;
+            $vis enum $name, a $what read with $context;
             $($kind => $member,)+
         }
 
         impl $name {
             /// All values of `kind`.
-            pub const KINDS: &'static [&'static str] = &[$($kind),+];
+            $vis const KINDS: &'static [&'static str] = &[$($kind),+];
 
             /// The value of `kind` for this member.
-            pub fn kind(&self) -> &'static str {
+            $vis fn kind(&self) -> &'static str {
                 match self { $(Self::$member(_) => $kind,)+ }
             }
         }
@@ -39,7 +38,7 @@ macro_rules! family {
     (@seen [$seen:path] $name:ident $($member:ident)+) => {
         impl $name {
             /// The implementation as a trait object.
-            pub fn implementation(&self) -> &(dyn $seen + 'static) {
+            pub(crate) fn implementation(&self) -> &(dyn $seen + 'static) {
                 match self { $(Self::$member(member) => member,)+ }
             }
         }
@@ -48,7 +47,7 @@ macro_rules! family {
     (@visited [$visitor:path] $name:ident $($member:ident)+) => {
         impl $name {
             /// Calls the visitor with the member's own type.
-            pub fn visit<V: $visitor>(&self, visitor: V) -> V::Output {
+            pub(crate) fn visit<V: $visitor>(&self, visitor: V) -> V::Output {
                 match self { $(Self::$member(member) => visitor.visit(member),)+ }
             }
         }
@@ -57,7 +56,6 @@ macro_rules! family {
 
 /// Declares an enum of tables that differ by their `kind`. Each variant is a type that is declared with
 /// [`table!`](crate::table).
-#[macro_export]
 macro_rules! kinds {
     (
         $(#[doc = $about:literal])+
@@ -94,3 +92,5 @@ macro_rules! kinds {
         $crate::table!(@from_value [] $name $context);
     };
 }
+
+pub(crate) use {family, kinds};

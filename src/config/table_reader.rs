@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use super::declaration::{Key, KeySets, Table};
-use super::diagnostic::{Diagnostics, SourceLocation, printable};
 use super::document::{Document, TableEntry, Value, ValueKind};
 use super::spelling::closest_match;
 use super::value_type::{Bounds, UNBOUNDED, ValueType};
 use super::values::FromValue;
+use crate::error::{Diagnostics, SourceLocation, printable};
 
 /// A table that is being read. Read all keys before you return early, so that all errors are reported at once.
-pub struct TableReader<'a> {
+pub(crate) struct TableReader<'a> {
     /// Its place in the document, such as `network.links`; empty for the outermost table.
     path: String,
     /// Its name in error messages.
@@ -43,7 +43,7 @@ struct MissingKeys {
 
 /// The key of a value that is being read, to report errors about it.
 #[derive(Clone, Copy)]
-pub struct ValuePosition<'a> {
+pub(crate) struct ValuePosition<'a> {
     table: &'a str,
     key: &'a str,
     bounds: Bounds,
@@ -52,7 +52,7 @@ pub struct ValuePosition<'a> {
 }
 
 /// Reads a whole document. Error messages call it `title`.
-pub fn read_document<'a, T>(
+pub(crate) fn read_document<'a, T>(
     document: &'a Document,
     title: &str,
     diagnostics: &'a Diagnostics,
@@ -63,7 +63,7 @@ pub fn read_document<'a, T>(
 
 /// Reads `value` as a table with `read`, then reports every key that `read` did not read. `path` is its place in the
 /// document, such as `network.links`.
-pub fn read_table<'a, T>(
+pub(crate) fn read_table<'a, T>(
     value: &'a Value,
     path: &str,
     diagnostics: &'a Diagnostics,
@@ -117,23 +117,23 @@ static EMPTY_TABLE: Value =
     Value { kind: ValueKind::Table(BTreeMap::new()), origin: SourceLocation::Document };
 
 /// The table with all defaults; `None` if a key is required.
-pub fn defaults<C, T: Table<C>>(context: &C) -> Option<T> {
+pub(crate) fn defaults<C, T: Table<C>>(context: &C) -> Option<T> {
     read_table(&EMPTY_TABLE, "", &Diagnostics::default(), |table| T::read(table, context))
 }
 
 impl<'a> TableReader<'a> {
     /// Whether `key` is present, even with an invalid value.
-    pub fn has(&self, key: &str) -> bool {
+    pub(crate) fn has(&self, key: &str) -> bool {
         self.entries.contains_key(key)
     }
 
     /// Does not report the keys that are not read.
-    pub fn ignore_unknown_keys(&mut self) {
+    pub(crate) fn ignore_unknown_keys(&mut self) {
         self.ignores_unknown_keys = true;
     }
 
     /// Whether anything in this table is wrong so far.
-    pub fn has_errors(&self) -> bool {
+    pub(crate) fn has_errors(&self) -> bool {
         self.diagnostics.count() > self.earlier_errors || !self.missing_keys.is_empty()
     }
 
@@ -143,7 +143,7 @@ impl<'a> TableReader<'a> {
     }
 
     /// The key and its value as TOML, for code that reads it in its own way.
-    pub fn entry(&mut self, name: &'static str) -> Option<&'a TableEntry> {
+    pub(crate) fn entry(&mut self, name: &'static str) -> Option<&'a TableEntry> {
         self.keys.push(KnownKey { name, example: None, wrong_name: None });
         self.entries.get(name)
     }
@@ -154,7 +154,7 @@ impl<'a> TableReader<'a> {
 
     /// The value of `kind`, which is one of `kinds`. From here on, error messages name the table by it, such as
     /// `latency kind "normal"`.
-    pub fn kind(&mut self, what: &str, kinds: &'static [&'static str]) -> Option<&'static str> {
+    pub(crate) fn kind(&mut self, what: &str, kinds: &'static [&'static str]) -> Option<&'static str> {
         let found = match self.entry("kind") {
             Some(entry) => self.position("kind").read_word(&entry.value, kinds, &format!("a {what} kind")),
             None => {
@@ -170,7 +170,7 @@ impl<'a> TableReader<'a> {
     }
 
     /// Reads the table under `key`, which is required. `example` is one of its keys for the error message.
-    pub fn required_table<T>(
+    pub(crate) fn required_table<T>(
         &mut self,
         key: &'static str,
         example: &str,
@@ -185,7 +185,7 @@ impl<'a> TableReader<'a> {
     }
 
     /// Reads the table under `key`, if there is one.
-    pub fn optional_table<T>(
+    pub(crate) fn optional_table<T>(
         &mut self,
         key: &'static str,
         read: impl FnOnce(&mut TableReader<'a>) -> Option<T>,
@@ -195,7 +195,7 @@ impl<'a> TableReader<'a> {
     }
 
     /// Reads the table under `key`. If it is missing, an empty one is read.
-    pub fn table_or_defaults<T>(
+    pub(crate) fn table_or_defaults<T>(
         &mut self,
         key: &'static str,
         read: impl FnOnce(&mut TableReader<'a>) -> Option<T>,
@@ -205,7 +205,7 @@ impl<'a> TableReader<'a> {
     }
 
     /// Reads each table of the list under `key`.
-    pub fn tables<T>(
+    pub(crate) fn tables<T>(
         &mut self,
         key: &'static str,
         mut read: impl FnMut(&mut TableReader<'a>) -> Option<T>,
@@ -229,7 +229,7 @@ impl<'a> TableReader<'a> {
     }
 
     /// Reports an error unless exactly the keys of one of these sets are present.
-    pub fn require_one_of(&mut self, sets: KeySets) {
+    pub(crate) fn require_one_of(&mut self, sets: KeySets) {
         let names = self.keys.iter().map(|known| known.name);
         let given: Vec<&'static str> =
             names.filter(|key| self.has(key) && sets.concat().contains(key)).collect();
@@ -266,7 +266,7 @@ impl<'a> TableReader<'a> {
 
     /// Reports an error in the value of `key`, or in the table if the key is missing. `key` can be a path such as
     /// `channels.0.name`.
-    pub fn report(&self, key: &str, reason: impl Into<String>, help: impl Into<String>) {
+    pub(crate) fn report(&self, key: &str, reason: impl Into<String>, help: impl Into<String>) {
         let mut steps = key.split('.').map(str::to_owned);
         let value = steps.next().and_then(|key| self.value(&key)?.get(&steps.collect::<Vec<_>>()));
         let origin = value.map_or(self.origin, |value| &value.origin);
@@ -274,12 +274,12 @@ impl<'a> TableReader<'a> {
     }
 
     /// All errors so far, for code that reads values without a `TableReader`.
-    pub fn diagnostics(&self) -> &'a Diagnostics {
+    pub(crate) fn diagnostics(&self) -> &'a Diagnostics {
         self.diagnostics
     }
 
     /// The position of the value of `key`.
-    pub fn position<'k>(&'k self, key: &'k str) -> ValuePosition<'k> {
+    pub(crate) fn position<'k>(&'k self, key: &'k str) -> ValuePosition<'k> {
         let (table, example, diagnostics) = (&self.path, self.example(key), self.diagnostics);
         ValuePosition { table, key, bounds: UNBOUNDED, example, diagnostics }
     }
@@ -338,12 +338,12 @@ fn assignment(key: &str, example: Option<&str>) -> String {
 
 impl<'a> ValuePosition<'a> {
     /// All errors so far.
-    pub fn diagnostics(&self) -> &'a Diagnostics {
+    pub(crate) fn diagnostics(&self) -> &'a Diagnostics {
         self.diagnostics
     }
 
     /// The key of the value.
-    pub fn key(&self) -> &'a str {
+    pub(crate) fn key(&self) -> &'a str {
         self.key
     }
 
@@ -353,13 +353,13 @@ impl<'a> ValuePosition<'a> {
     }
 
     /// Reads a value of this type, and checks the bounds.
-    pub fn read<C, T: FromValue<C>>(&self, value: &Value, context: &C) -> Option<T> {
+    pub(crate) fn read<C, T: FromValue<C>>(&self, value: &Value, context: &C) -> Option<T> {
         let read = T::from_value(value, self, context)?;
         if read.is_within(self.bounds) { Some(read) } else { self.mismatch(value, T::value_type()) }
     }
 
     /// Reads a table.
-    pub fn read_table<'v, T>(
+    pub(crate) fn read_table<'v, T>(
         &self,
         value: &'v Value,
         read: impl FnOnce(&mut TableReader<'v>) -> Option<T>,
@@ -393,7 +393,7 @@ impl<'a> ValuePosition<'a> {
     }
 
     /// Reports that a value has another type than this one. Returns `None`.
-    pub fn mismatch<T>(&self, value: &Value, expected: ValueType) -> Option<T> {
+    pub(crate) fn mismatch<T>(&self, value: &Value, expected: ValueType) -> Option<T> {
         let expected = expected.with_bounds(self.bounds);
         let example = || Some(format!("write {}", assignment(self.key, Some(self.example?))));
         let help = expected.help(self.key, &value.kind).or_else(example);
@@ -403,13 +403,13 @@ impl<'a> ValuePosition<'a> {
     }
 
     /// Reports an error in `value`. Returns `None`.
-    pub fn report<T>(&self, value: &Value, reason: impl Into<String>) -> Option<T> {
+    pub(crate) fn report<T>(&self, value: &Value, reason: impl Into<String>) -> Option<T> {
         self.diagnostics.add(&value.origin, reason, None);
         None
     }
 
     /// Reports an error in `value` and says what to write instead. Returns `None`.
-    pub fn report_with_help<T>(
+    pub(crate) fn report_with_help<T>(
         &self,
         value: &Value,
         reason: impl Into<String>,

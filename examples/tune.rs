@@ -1,0 +1,15 @@
+//! Prints the same as `hbsim tune kafka-consumer --detect '< 1m' --false-positives '< 1/month'`.
+
+use hbsim::{Error, Request, ScenarioInput, Session};
+
+#[expect(clippy::print_stdout, reason = "an example prints its result")]
+fn main() -> Result<(), Error> {
+    let request = Request::Tune {
+        scenario: ScenarioInput::built_in("kafka-consumer")?,
+        detect: Some("< 1m".parse()?),
+        false_positives: Some("< 1/month".parse()?),
+        over: Vec::new(),
+    };
+    print!("{}", Session::new().answer(&request)?);
+    Ok(())
+}

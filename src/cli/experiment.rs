@@ -1,0 +1,184 @@
+//! The options that `run`, `sweep`, `merge`, `compare` and `tune` share: where results go, and how long to wait for them.
+
+#![allow(clippy::disallowed_types, reason = "--budget is a time by the wall clock")]
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use clap::Args;
+
+use super::inputs::{parse_time, paths_of};
+use super::printing::{OutputFormat, Status, print, print_to_stderr, print_warnings, stdout};
+use super::session::{Resources, with_progress};
+use crate::commands::{Budget, Detail, Execution, Job, Session};
+use crate::error::Error;
+use crate::files::{OutputFile, shown};
+use crate::report::{DataFormat, Report};
+use crate::runner::Shard;
+use crate::storage::Store;
+use crate::units::time::Span;
+
+/// Each HTML report contains this text.
+pub(super) const REPORT_SIGNATURE: &str = "<meta name=\"generator\" content=\"hbsim\">";
+
+/// What to use instead of a file that cannot be replaced.
+pub(super) const REPORT_HELP: &str = "use another name, such as report.html";
+
+/// How to execute an experiment, and where the results go.
+#[derive(Debug, Args)]
+pub(super) struct ExperimentOptions {
+    #[command(flatten)]
+    pub(super) resources: Resources,
+    #[command(flatten)]
+    pub(super) output: OutputOptions,
+    /// Continue an interrupted command; its finished runs are in DIR.journal
+    #[arg(long, requires = "out")]
+    pub(super) resume: bool,
+    /// Stop after this time, such as 10m, and report the runs that are finished
+    #[arg(long, value_name = "TIME", value_parser = parse_time)]
+    pub(super) budget: Option<Span>,
+    /// Send every heartbeat through the event queue; slower, with the same results
+    #[arg(long)]
+    pub(super) no_fast_path: bool,
+}
+
+/// Where the results go.
+#[derive(Clone, Debug, Args)]
+pub(super) struct OutputOptions {
+    /// Print all details, not only the answer and the main figures
+    #[arg(long)]
+    pub(super) all: bool,
+    /// Write all metrics and their 95 % intervals to CSV tables, not only the main ones
+    #[arg(long)]
+    pub(super) all_columns: bool,
+    /// Write the result tables to this folder
+    #[arg(long, value_name = "DIR")]
+    pub(super) out: Option<PathBuf>,
+    /// Replace the results of another experiment in DIR
+    #[arg(long, requires = "out")]
+    pub(super) replace: bool,
+    /// Also write an HTML report to this file
+    #[arg(long, value_name = "FILE")]
+    pub(super) report: Option<PathBuf>,
+    /// The output format
+    #[arg(long, value_enum, default_value_t = OutputFormat::Table)]
+    pub(super) format: OutputFormat,
+    /// Print only errors to standard error
+    #[arg(long, short)]
+    pub(super) quiet: bool,
+}
+
+impl ExperimentOptions {
+    /// Simulates a job, stores its results and prints its report.
+    pub(super) fn execute(&self, job: &Job) -> Result<Status, Error> {
+        self.execute_with(job, Vec::new(), &mut |_| Ok(()))
+    }
+
+    /// The same, after `add_runs` has added finished runs from the folders `inputs`.
+    pub(super) fn execute_with(
+        &self,
+        job: &Job,
+        mut inputs: Vec<PathBuf>,
+        add_runs: &mut dyn FnMut(&mut Execution) -> Result<(), Error>,
+    ) -> Result<Status, Error> {
+        print_warnings(&job.warnings(), self.output.quiet);
+        inputs.extend(job.experiment.request.scenarios().iter().flat_map(paths_of));
+        // Ctrl-C is handled before any file is created, so that an interruption leaves nothing behind.
+        let (report, page, mut execution) =
+            with_progress(self.resources.session(), self.output.quiet, |session| {
+                let (store, mut execution) = (self.store(job), self.execution(session));
+                let page = self.output.create_page()?;
+                store.iter().try_for_each(|store| store.open(&mut execution, &inputs))?;
+                add_runs(&mut execution)?;
+                let report = job.execute(&mut execution)?;
+                store.iter().try_for_each(|store| store.finish(&mut execution))?;
+                Ok::<_, Error>((report, page, execution))
+            })?;
+        // The result is printed even if the page could not be written.
+        let written = page.map_or(Ok(()), |page| page.write(&report.to_html()));
+        let printed = self.output.print(job, &report, &mut execution);
+        written?;
+        printed
+    }
+
+    /// Only simulates one shard of a sweep, and stores its runs.
+    pub(super) fn simulate_shard(&self, job: &Job, shard: Shard) -> Result<Status, Error> {
+        with_progress(self.resources.session(), self.output.quiet, |session| {
+            let mut execution = self.execution(session);
+            self.store(job).expect("--shard requires --out").open_part(&mut execution, shard)?;
+            job.as_sweep()?.simulate(shard, &mut execution)?;
+            Ok(Status::Success)
+        })
+    }
+
+    fn store<'a>(&'a self, job: &'a Job) -> Option<Store<'a>> {
+        Some(Store {
+            experiment: &job.experiment,
+            folder: self.output.out.as_deref()?,
+            resume: self.resume,
+            replace: self.output.replace,
+            started: Instant::now(),
+            notify: print_to_stderr,
+        })
+    }
+
+    fn execution(&self, session: &Session) -> Execution {
+        let budget = self.budget.map(|length| {
+            let deadline = Instant::now() + Duration::from_nanos(length.nanos());
+            Budget { length, is_over: Arc::new(move || deadline <= Instant::now()) }
+        });
+        let execution = Execution::new(session);
+        Execution {
+            control: execution.control.with_fast_path(!self.no_fast_path),
+            budget,
+            detail: self.output.detail(),
+            csv: DataFormat::Csv { all_columns: self.output.all_columns },
+            ..execution
+        }
+    }
+}
+
+impl OutputOptions {
+    fn detail(&self) -> Detail {
+        match self.format {
+            _ if self.report.is_some() => Detail::Sections,
+            OutputFormat::Table if self.all => Detail::Sections,
+            OutputFormat::Table => Detail::Overview,
+            OutputFormat::Json | OutputFormat::Csv => Detail::Data,
+        }
+    }
+
+    /// Prepares the file of `--report`.
+    fn create_page(&self) -> Result<Option<OutputFile>, Error> {
+        let Some(path) = &self.report else { return Ok(None) };
+        if self.out.as_ref().is_some_and(|folder| path.starts_with(folder)) {
+            let reason = format!(
+                "--report {} is inside the folder of --out, which is replaced as a whole",
+                shown(path)
+            );
+            return Err(Error::invalid(reason).with_help("put the report beside the folder"));
+        }
+        if path == Path::new("-") {
+            return Err(Error::invalid("--report -: standard output already contains the result")
+                .with_help("name a file, or use hbsim report RESULTS -o -"));
+        }
+        Ok(Some(OutputFile::create(path, REPORT_SIGNATURE, REPORT_HELP)?))
+    }
+
+    fn print(&self, job: &Job, report: &Report, execution: &mut Execution) -> Result<Status, Error> {
+        match self.format {
+            OutputFormat::Table if self.all => _ = print(report.to_text(true))?,
+            OutputFormat::Table => _ = print(report)?,
+            OutputFormat::Json => job.write_data(report, execution, DataFormat::Json, stdout())?,
+            OutputFormat::Csv => job.write_data(report, execution, execution.csv, stdout())?,
+        }
+        for remark in &report.remarks {
+            let is_repeated = remark.is_in_text && self.format == OutputFormat::Table;
+            if !is_repeated && (remark.is_important || !self.quiet) {
+                print_to_stderr(&remark.text);
+            }
+        }
+        Ok(Status::of(report))
+    }
+}

@@ -1,0 +1,167 @@
+//! The arguments that name a scenario, its changes and logs. They are read into memory for a request.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+
+use crate::commands::{ConditionsInput, STANDARD_INPUT, ScenarioInput};
+use crate::config::{Assignment, Document, InputFile};
+use crate::error::{Error, printable};
+use crate::files::file_error;
+use crate::logs::decode;
+use crate::units::time::Span;
+
+/// The maximum size of a log: months of pings.
+const MAX_LOG_BYTES: u64 = 512 << 20;
+
+/// A scenario, and the changes to it.
+#[derive(Debug, Args)]
+pub(super) struct ScenarioArguments {
+    /// A scenario file, the name of a built-in scenario, or - for standard input
+    pub(super) scenario: String,
+    #[command(flatten)]
+    pub(super) overrides: Overrides,
+}
+
+/// Changes to a scenario.
+#[derive(Debug, Default, PartialEq, Args)]
+pub(super) struct Overrides {
+    /// How network and processes behave: quiet, rack, zone, busy, wan, or a file of hbsim measure
+    #[arg(long = "in", value_name = "CONDITIONS", conflicts_with_all = ["ping", "gc"])]
+    conditions: Option<String>,
+    #[command(flatten)]
+    pub(super) logs: LogFiles,
+    /// Change a value, such as topology.interval=2s, or a setting of a real system, such as session.timeout.ms=20000; can be repeated
+    #[arg(long = "set", value_name = "PATH=VALUE")]
+    sets: Vec<String>,
+    /// The total number of nodes; regions keep their proportions
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    nodes: Option<u32>,
+    /// The seed [default: the scenario's, or 1]
+    #[arg(long, value_name = "N")]
+    seed: Option<u64>,
+    /// The number of independent runs [default: the scenario's, or 1]
+    #[arg(long, value_name = "N")]
+    replications: Option<u32>,
+}
+
+/// The logs of one node.
+#[derive(Debug, Default, PartialEq, Args)]
+pub(super) struct LogFiles {
+    /// A measured network: the output of ping, or probe durations from Prometheus
+    #[arg(long, value_name = "FILE")]
+    ping: Option<String>,
+    /// Measured pauses: a log of Java's garbage collector, or pauses from Prometheus
+    #[arg(long, value_name = "FILE")]
+    gc: Option<String>,
+}
+
+impl ScenarioArguments {
+    pub(super) fn read(&self) -> Result<ScenarioInput, Error> {
+        read_scenario(&self.scenario, self.overrides.read()?)
+    }
+
+    /// For a command that reads the logs itself. They can be pipes, so they can be read only once.
+    pub(super) fn read_without_conditions(&self) -> Result<ScenarioInput, Error> {
+        read_scenario(&self.scenario, self.overrides.with_conditions(None)?)
+    }
+}
+
+impl Overrides {
+    /// The changes, in an input without a text.
+    pub(super) fn read(&self) -> Result<ScenarioInput, Error> {
+        let conditions = match (&self.conditions, self.logs.read()?) {
+            (Some(name), _) if is_readable(name) => {
+                Some(ConditionsInput::File(InputFile::new(name, &read_text(name)?)))
+            }
+            (Some(name), _) => Some(ConditionsInput::BuiltIn(name.clone())),
+            (None, (None, None)) => None,
+            (None, (ping, gc)) => Some(ConditionsInput::from_logs(ping.as_ref(), gc.as_ref())?),
+        };
+        self.with_conditions(conditions)
+    }
+
+    fn with_conditions(&self, conditions: Option<ConditionsInput>) -> Result<ScenarioInput, Error> {
+        let Overrides { nodes, seed, replications, .. } = *self;
+        let set = self.sets.iter().map(|set| Assignment::parse("--set", set)).collect::<Result<_, _>>()?;
+        Ok(ScenarioInput { conditions, set, nodes, seed, replications, ..ScenarioInput::default() })
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        *self == Overrides::default()
+    }
+}
+
+impl LogFiles {
+    /// The ping log and the garbage collection log.
+    pub(super) fn read(&self) -> Result<(Option<InputFile>, Option<InputFile>), Error> {
+        Ok((self.ping.as_deref().map(read_log).transpose()?, self.gc.as_deref().map(read_log).transpose()?))
+    }
+}
+
+fn read_log(path: &str) -> Result<InputFile, Error> {
+    let (name, mut bytes) = (printable(path), Vec::new());
+    let size = File::open(path).and_then(|file| file.take(MAX_LOG_BYTES + 1).read_to_end(&mut bytes));
+    if size.map_err(|error| Error::invalid(format!("cannot read {name}: {error}")))? as u64 > MAX_LOG_BYTES {
+        return Err(Error::invalid(format!("{name} is larger than 512 MiB")).with_help("use a part of it"));
+    }
+    let text = decode(&bytes);
+    drop(bytes);
+    Ok(InputFile::new(path, &text))
+}
+
+/// Adds a file, standard input or a built-in scenario to some changes.
+pub(super) fn read_scenario(name: &str, changes: ScenarioInput) -> Result<ScenarioInput, Error> {
+    let path = Path::new(name);
+    let (found, folder) = match ScenarioInput::built_in(name) {
+        // `--set` can name files in the current folder.
+        Ok(built_in) if !is_readable(name) => (built_in, None),
+        Err(unknown) if name != "-" && matches!(path.try_exists(), Ok(false)) => return Err(unknown),
+        _ => (ScenarioInput::new(file_name(name), &read_text(name)?), path.parent()),
+    };
+    let folder = Some(folder.map(Path::to_path_buf).unwrap_or_default());
+    Ok(ScenarioInput { name: found.name, text: found.text, files: found.files, folder, ..changes })
+}
+
+/// Whether a name stands for a text of the user. A folder with the name of a built-in scenario may contain its results.
+fn is_readable(name: &str) -> bool {
+    name == "-" || Path::new(name).metadata().is_ok_and(|metadata| !metadata.is_dir())
+}
+
+/// The name of a file in messages.
+fn file_name(name: &str) -> &str {
+    if name == "-" { STANDARD_INPUT } else { name }
+}
+
+fn read_text(name: &str) -> Result<String, Error> {
+    // One byte more than the limit is enough to detect files that are too large.
+    let (limit, mut bytes) = (Document::MAX_BYTES as u64 + 1, Vec::new());
+    let read = match name {
+        "-" => io::stdin().lock().take(limit).read_to_end(&mut bytes),
+        _ => File::open(name).and_then(|file| file.take(limit).read_to_end(&mut bytes)),
+    };
+    read.map_err(|error| file_error("read", Path::new(file_name(name)), &error))?;
+    Document::decode_text(file_name(name), &bytes)
+}
+
+/// The files that were read for a scenario. Results must not replace them.
+pub(super) fn paths_of(input: &ScenarioInput) -> Vec<PathBuf> {
+    let Some(folder) = &input.folder else { return Vec::new() };
+    let mut paths = vec![PathBuf::from(&input.name)];
+    paths.extend(input.files.iter().map(|file| folder.join(&file.name)));
+    match &input.conditions {
+        Some(ConditionsInput::File(file)) => paths.push(PathBuf::from(&file.name)),
+        Some(ConditionsInput::Measured { ping, gc, .. }) => {
+            paths.extend(ping.iter().chain(gc).map(PathBuf::from))
+        }
+        Some(ConditionsInput::BuiltIn(_)) | None => {}
+    }
+    paths.retain(|path| path.is_file());
+    paths
+}
+
+pub(super) fn parse_time(text: &str) -> Result<Span, String> {
+    text.parse().map_err(|error| format!("{error}"))
+}

@@ -1,0 +1,121 @@
+//! Prints reports and messages.
+
+use std::fmt;
+use std::io::{self, Write};
+use std::path::Path;
+
+use clap::ValueEnum;
+
+use crate::commands::CostEstimate;
+use crate::error::Error;
+use crate::files::OutputFile;
+use crate::report::Report;
+
+/// How a command has ended without an error.
+pub(super) enum Status {
+    Success,
+    MissedGoal,
+}
+
+impl Status {
+    pub(super) fn of(report: &Report) -> Status {
+        if report.missed_goal { Status::MissedGoal } else { Status::Success }
+    }
+}
+
+/// The output format of results.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(super) enum OutputFormat {
+    /// A readable report
+    Table,
+    /// A JSON array with one object for each scenario
+    Json,
+    /// CSV with one row for each scenario
+    Csv,
+}
+
+/// The output format of an explanation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(super) enum ExplanationFormat {
+    /// Readable text
+    Text,
+    /// A JSON object
+    Json,
+}
+
+impl ExplanationFormat {
+    pub(super) fn print(self, report: &Report, quiet: bool) -> Result<Status, Error> {
+        print_warnings(&report.warnings, quiet);
+        match self {
+            ExplanationFormat::Text => print(report)?,
+            ExplanationFormat::Json => print(report.to_json())?,
+        };
+        Ok(Status::of(report))
+    }
+}
+
+/// Prints the cost even if it is too high.
+pub(super) fn print_cost(CostEstimate { report, refusal }: CostEstimate) -> Result<Status, Error> {
+    print(&report)?;
+    print_warnings(&report.warnings, false);
+    refusal.map_or(Ok(Status::Success), Err)
+}
+
+pub(super) fn print_warnings(warnings: &[String], quiet: bool) {
+    for warning in warnings.iter().filter(|_| !quiet) {
+        print_to_stderr(format_args!("warning: {warning}"));
+    }
+}
+
+/// Writes a complete text.
+type WriteText = Box<dyn FnOnce(&str) -> Result<Status, Error>>;
+
+/// Prepares to write to a file, or to standard output if the path is `-`.
+pub(super) fn output_target(path: &Path, signature: &str, help: &str) -> Result<WriteText, Error> {
+    if path == Path::new("-") {
+        return Ok(Box::new(|text| print(text)));
+    }
+    let file = OutputFile::create(path, signature, help)?;
+    Ok(Box::new(|text| {
+        file.write(text)?;
+        Ok(Status::Success)
+    }))
+}
+
+/// Prints to standard error. Failures are ignored.
+pub(super) fn print_to_stderr(text: impl fmt::Display) {
+    let _ = writeln!(io::stderr(), "{text}");
+}
+
+/// Prints to standard output.
+pub(super) fn print(text: impl fmt::Display) -> Result<Status, Error> {
+    let mut out = stdout();
+    write!(out, "{text}").and_then(|()| out.flush())?;
+    Ok(Status::Success)
+}
+
+/// Standard output.
+pub(super) fn stdout() -> Stdout {
+    Stdout(io::stdout().lock())
+}
+
+/// Standard output. If its reader has closed it, as `head` does, the rest is dropped without an error, and all files are
+/// still completed.
+pub(super) struct Stdout(io::StdoutLock<'static>);
+
+impl Write for Stdout {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        ignore_closed_pipe(self.0.write(bytes), bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        ignore_closed_pipe(self.0.flush(), ())
+    }
+}
+
+fn ignore_closed_pipe<T>(written: io::Result<T>, ignored: T) -> io::Result<T> {
+    written.or_else(|error| match error.kind() {
+        io::ErrorKind::BrokenPipe => Ok(ignored),
+        kind => Err(io::Error::new(kind, format!("cannot write to standard output: {error}"))),
+    })
+}

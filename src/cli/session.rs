@@ -1,0 +1,70 @@
+//! Connects a session with the options, the terminal and Ctrl-C.
+
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use clap::Args;
+
+use super::progress::ProgressDisplay;
+use super::signals::set_on_interrupt;
+use crate::commands::Session;
+
+/// The threads and the memory for simulations.
+#[derive(Debug, Default, Args)]
+pub(super) struct Resources {
+    /// The number of threads; does not affect the results [default: as many as cores and memory allow]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
+    threads: Option<u16>,
+    /// The maximum memory for all runs, such as 8GB [default: all free memory]
+    #[arg(long, value_name = "SIZE", value_parser = parse_memory_size)]
+    memory: Option<f64>,
+}
+
+fn parse_memory_size(text: &str) -> Result<f64, String> {
+    let error =
+        || format!("`{text}` is not an amount of memory; write a number and a unit, such as 500MB or 8GB");
+    let digits = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
+    let (number, unit) = text.split_at(digits);
+    let factor = match unit.trim().to_ascii_uppercase().as_str() {
+        "B" => 1.0,
+        "KB" => 1e3,
+        "MB" => 1e6,
+        "GB" => 1e9,
+        "TB" => 1e12,
+        _ => return Err(error()),
+    };
+    number.parse::<f64>().map(|number| number * factor).map_err(|_| error())
+}
+
+impl Resources {
+    pub(super) fn session(&self) -> Session {
+        let mut session = Session::new();
+        if let Some(threads) = self.threads {
+            session = session.threads(threads.into());
+        }
+        if let Some(bytes) = self.memory {
+            session = session.memory(bytes as u64);
+        }
+        session
+    }
+}
+
+/// Does some work with a session that shows its progress and stops after Ctrl-C. Afterwards, the bar is gone.
+pub(super) fn with_progress<T>(session: Session, quiet: bool, work: impl FnOnce(&Session) -> T) -> T {
+    let is_interrupted = Arc::new(AtomicBool::new(false));
+    set_on_interrupt(&is_interrupted);
+    let display = Arc::new(ProgressDisplay::new());
+    let shown = (!quiet).then(|| Arc::clone(&display));
+    let result = work(&session.on_progress(move |progress| {
+        if let Some(display) = &shown {
+            display.update(progress);
+        }
+        match is_interrupted.load(Ordering::Relaxed) {
+            true => ControlFlow::Break(()),
+            false => ControlFlow::Continue(()),
+        }
+    }));
+    display.finish();
+    result
+}

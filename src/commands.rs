@@ -1,0 +1,65 @@
+//! What hbsim can be asked: a [`Request`] goes in, and a [`Report`] comes out. There is one file for each command.
+//!
+//! Nothing here knows a terminal or a clock. Files are only read or written in folders that the caller provides.
+
+mod check;
+mod command_line;
+mod compare;
+mod execution;
+mod experiment;
+mod explain;
+mod incident;
+mod input;
+mod job;
+mod list;
+mod measure;
+mod request;
+mod run;
+mod session;
+mod simulation;
+mod sweep;
+mod trace;
+mod tune;
+mod why;
+
+pub(crate) use check::{CostEstimate, check};
+pub(crate) use command_line::{STANDARD_INPUT, quote_for_shell};
+pub(crate) use execution::{Budget, Detail, Execution};
+pub use experiment::Experiment;
+pub use input::ConditionsInput;
+pub use input::ScenarioInput;
+pub(crate) use job::Job;
+pub(crate) use list::{list_all, list_scenarios, list_sweeps};
+pub use request::Request;
+#[cfg(test)]
+pub(crate) use run::timeline;
+pub use session::Session;
+pub use simulation::Simulation;
+pub(crate) use trace::{TraceFormat, TraceRequest, TracedNodes, trace};
+
+use crate::error::Error;
+use crate::report::Report;
+
+impl Session {
+    /// Answers a request. Each kind of [`Request`] has an example.
+    ///
+    /// A goal that is not met is no error: [`Report::missed_goal`] shows it.
+    pub fn answer(&self, request: &Request) -> Result<Report, Error> {
+        match request {
+            Request::Run { .. } | Request::Sweep { .. } | Request::Compare { .. } | Request::Tune { .. } => {
+                Job::prepare(request.clone())?.execute(&mut Execution::new(self))
+            }
+            Request::Why { scenario, run, wrong_opinion, crash } => {
+                why::why(scenario, *run, why::Subject::new(*wrong_opinion, *crash)?, self)
+            }
+            Request::Incident { scenario, at, ping, gc, ping_start, gc_start } => {
+                let logs = measure::read_logs(ping.as_ref(), gc.as_ref())?;
+                incident::incident(scenario, &incident::with_starts(logs, ping_start, gc_start)?, at, self)
+            }
+            Request::Explain { scenario, simulate } => explain::explain(scenario, *simulate, self),
+            Request::Check { scenario } => check(scenario, self)?.into_report(),
+            Request::Measure { ping, gc } => measure::measure(ping.as_ref(), gc.as_ref()),
+            Request::ListSystems => list::list_systems(),
+        }
+    }
+}

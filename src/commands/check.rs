@@ -1,0 +1,135 @@
+//! `check` and the dry run of a sweep: what a simulation would cost.
+
+use super::{ScenarioInput, Session};
+use crate::engine::cluster::Cluster;
+use crate::error::Error;
+use crate::faults::FaultConfig;
+use crate::output::predicted_detection;
+use crate::report::{Block, DataTable, Report, ReportTable};
+use crate::runner::Plan;
+use crate::units::numbers::{format_bytes, format_number, precise_number, rough_duration};
+
+/// The cost of a simulation, and why it is too high, if it is.
+pub(crate) struct CostEstimate {
+    pub report: Report,
+    pub refusal: Option<Error>,
+}
+
+impl CostEstimate {
+    pub(super) fn into_report(self) -> Result<Report, Error> {
+        self.refusal.map_or(Ok(self.report), Err)
+    }
+}
+
+/// Reads a scenario and estimates its cost without simulating it.
+pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEstimate, Error> {
+    let scenario = input.read()?;
+    let plan = Plan::of_scenarios(vec![scenario.clone()], false);
+    let (cost, threads) = (plan.cost(0), session.threads_for(&plan, true));
+    let seconds = cost.seconds(scenario.replications, *threads.as_ref().unwrap_or(&1));
+    let cluster = scenario.cluster();
+    let mut lines = vec![
+        ("scenario", scenario.name.clone()),
+        ("nodes", nodes_text(cluster)),
+        ("runs", format!("{} of {}", format_number(f64::from(scenario.replications)), scenario.duration)),
+        ("conditions", scenario.conditions_text()),
+        ("latency", scenario.network.describe_latency()),
+        ("faults", faults_text(&scenario.faults)),
+        ("messages per run", format_number(cost.messages)),
+        ("events per run", format_number(cost.events)),
+        ("memory per run", format_bytes(cost.memory_bytes)),
+        (
+            "memory per pair",
+            format!("{} for each of {} pairs", format_bytes(cost.pair_bytes), format_number(cost.pairs)),
+        ),
+        ("estimated time", rough_duration(seconds)),
+    ];
+    if let Some(text) = predicted_detection(&scenario) {
+        lines.push(("predicted detection", text));
+    }
+    for (index, parameter) in scenario.parameters.iter().enumerate() {
+        let setting = parameter.value.map(|value| format!("{}={}", parameter.name, parameter.format(value)));
+        lines.extend(setting.map(|setting| (if index == 0 { "settings for --set" } else { "" }, setting)));
+    }
+    let text = lines.iter().map(|(label, value)| format!("{label:<20}  {value}\n")).collect();
+    let numbers = [cost.messages, cost.events, cost.memory_bytes, seconds].map(precise_number).to_vec();
+    let report = Report {
+        data: DataTable::new(
+            &["messages_per_run", "events_per_run", "memory_bytes_per_run", "time_s"],
+            vec![numbers],
+        ),
+        warnings: scenario.warnings(),
+        ..Report::of_blocks(vec![Block::Lines(text)])
+    };
+    Ok(CostEstimate { report, refusal: threads.err() })
+}
+
+/// The number of members, monitors and coordinators.
+fn nodes_text(cluster: Cluster) -> String {
+    let observers = [
+        (cluster.monitors, "monitor"),
+        (cluster.coordinators, "coordinator"),
+        (cluster.globals, "global monitor"),
+    ];
+    let present = observers.into_iter().filter(|(count, _)| *count > 0);
+    let texts: Vec<String> = present
+        .map(|(count, role)| format!(" and {count} {role}{}", if count == 1 { "" } else { "s" }))
+        .collect();
+    format!("{}{}", format_number(f64::from(cluster.members)), texts.concat())
+}
+
+/// The kinds of faults and how many there are of each.
+fn faults_text(faults: &[FaultConfig]) -> String {
+    let mut kinds: Vec<(&str, u32)> = Vec::new();
+    for fault in faults {
+        match kinds.iter_mut().find(|(kind, _)| *kind == fault.kind()) {
+            Some((_, count)) => *count += 1,
+            None => kinds.push((fault.kind(), 1)),
+        }
+    }
+    let texts = kinds.into_iter().map(|(kind, count)| match count {
+        1 => kind.to_owned(),
+        _ => format!("{kind} ({count} faults)"),
+    });
+    let text = texts.collect::<Vec<_>>().join(", ");
+    if text.is_empty() { "none".to_owned() } else { text }
+}
+
+/// The cells of a sweep and their cost. `possible` is the number of threads, or why the sweep cannot be simulated.
+pub(super) fn cost_of_cells(plan: &Plan, possible: Result<usize, Error>) -> CostEstimate {
+    let threads = *possible.as_ref().unwrap_or(&1);
+    let costs = ["runs", "events per run", "estimated time", "memory per run", "group"].map(str::to_owned);
+    let names = ["cell".to_owned()].into_iter().chain(plan.columns()).chain(costs);
+    let columns: Vec<String> = names.map(|name| format!("#{name}")).collect();
+    let mut lines = Vec::new();
+    let (mut events, mut seconds, mut memory) = (0.0, 0.0, 0.0_f64);
+    for cell in 0..plan.cells() {
+        let group = plan.group_of(cell);
+        let (cost, runs) = (plan.cost(group), plan.replications(group));
+        let mut line = Vec::with_capacity(columns.len());
+        line.push(cell.to_string());
+        line.extend(plan.labels(cell));
+        line.push(runs.to_string());
+        if plan.cells_in_group(group)[0] == cell {
+            let time = cost.seconds(runs, 1);
+            (events, seconds) = (events + cost.events * f64::from(runs), seconds + time);
+            memory = memory.max(cost.memory_bytes);
+            line.extend([format_number(cost.events), rough_duration(time), format_bytes(cost.memory_bytes)]);
+        } else {
+            // All cells of a group share the simulations of its first cell.
+            line.extend(["shared", "shared", "shared"].map(str::to_owned));
+        }
+        line.push(group.to_string());
+        lines.push(line);
+    }
+    let table = Block::Table(ReportTable::new(&columns, lines));
+    let totals = Block::Lines(format!(
+        "{} cells in {} groups with shared simulations: {} events, about {} on {threads} threads, up to {} of memory",
+        format_number(f64::from(plan.cells())),
+        format_number(f64::from(plan.groups())),
+        format_number(events),
+        rough_duration(seconds / threads as f64),
+        format_bytes(memory * threads as f64),
+    ));
+    CostEstimate { report: Report::of_blocks(vec![table, totals]), refusal: possible.err() }
+}

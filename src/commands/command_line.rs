@@ -1,0 +1,103 @@
+//! Writes a request as a command line, so that a reader can repeat it. Nothing reads this text again.
+
+use super::{ConditionsInput, Request, ScenarioInput};
+
+/// An option with its values. A flag that is given has one empty value.
+pub(super) type CommandOption = (&'static str, Vec<String>);
+
+fn option(name: &'static str, values: impl IntoIterator<Item = impl ToString>) -> CommandOption {
+    (name, values.into_iter().map(|value| value.to_string()).collect())
+}
+
+/// The command of an experiment, and its own options.
+pub(super) fn command_and_options(request: &Request) -> Option<(&'static str, Vec<CommandOption>)> {
+    Some(match request {
+        Request::Run { scenario: _, traffic } => ("run", vec![option("--traffic", traffic.then_some(""))]),
+        Request::Sweep { scenario: _, axes, filters, precision } => (
+            "sweep",
+            vec![option("--sweep", axes), option("--where", filters), option("--precision", precision)],
+        ),
+        Request::Compare { scenarios: _, sources: _ } => ("compare", Vec::new()),
+        Request::Tune { scenario: _, detect, false_positives, over } => (
+            "tune",
+            vec![
+                option("--over", over),
+                option("--detect", detect),
+                option("--false-positives", false_positives),
+            ],
+        ),
+        _ => return None,
+    })
+}
+
+/// The changes to a scenario.
+pub(super) fn scenario_options(scenario: &ScenarioInput) -> Vec<CommandOption> {
+    let ScenarioInput { conditions, set, nodes, seed, replications, name: _, text: _, files: _, folder: _ } =
+        scenario;
+    let (named, ping, gc) = match conditions {
+        Some(ConditionsInput::Measured { ping, gc, .. }) => (None, ping, gc),
+        other => (other.as_ref().map(ConditionsInput::name), &None, &None),
+    };
+    vec![
+        option("--in", named),
+        option("--ping", ping),
+        option("--gc", gc),
+        option("--set", set),
+        option("--nodes", nodes),
+        option("--seed", seed),
+        option("--replications", replications),
+    ]
+}
+
+/// The command line of an experiment. There is none if its scenarios have different changes.
+pub(super) fn command_line(request: &Request) -> Option<String> {
+    let (command, options) = command_and_options(request)?;
+    let scenarios = request.scenarios();
+    let changes = scenario_options(scenarios.first()?);
+    if scenarios.iter().any(|scenario| scenario_options(scenario) != changes) {
+        return None;
+    }
+    let mut words = vec!["hbsim", command];
+    match request {
+        Request::Compare { sources, .. } if !sources.is_empty() => {
+            words.extend(sources.iter().map(String::as_str))
+        }
+        _ => {
+            words.extend(scenarios.iter().map(|one| if one.name == STANDARD_INPUT { "-" } else { &one.name }))
+        }
+    }
+    for (name, values) in changes.iter().chain(&options) {
+        words.extend(values.iter().flat_map(|value| [*name, value]).filter(|word| !word.is_empty()));
+    }
+    Some(words.into_iter().map(quote_for_shell).collect::<Vec<_>>().join(" "))
+}
+
+/// The name of the scenario that the command line calls `-`.
+pub(crate) const STANDARD_INPUT: &str = "standard input";
+
+/// Quotes a word for a shell if necessary.
+pub(crate) fn quote_for_shell(word: &str) -> String {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./=,:%+@".contains(c);
+    if !word.is_empty() && word.chars().all(is_plain) {
+        return word.to_owned();
+    }
+    format!("'{}'", word.replace('\'', "'\\''"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn words_are_quoted_for_the_shell() {
+        for (word, quoted) in [
+            ("topology.interval=1s,2s", "topology.interval=1s,2s"),
+            ("a b", "'a b'"),
+            ("it's", "'it'\\''s'"),
+            ("detector={ kind = \"phi\" }", "'detector={ kind = \"phi\" }'"),
+            ("", "''"),
+        ] {
+            assert_eq!(quote_for_shell(word), quoted);
+        }
+    }
+}

@@ -1,0 +1,173 @@
+//! Describes an experiment, so that its runs can be continued, combined and shown without the original files.
+
+use serde::{Deserialize, Serialize};
+
+use super::command_line::{CommandOption, command_and_options, command_line, scenario_options};
+use super::{Request, ScenarioInput};
+use crate::engine::ENGINE_REVISION;
+use crate::error::printable;
+use crate::runner::JournalHeader;
+
+/// Everything that the results of an experiment depend on.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Experiment {
+    /// The version of the program.
+    pub(crate) version: String,
+    /// The revision of the engine.
+    pub(crate) engine_revision: u32,
+    /// The request, with the content of all files that it names.
+    pub(crate) request: Request,
+}
+
+impl Experiment {
+    /// An experiment with this version of the program.
+    pub(crate) fn new(request: Request) -> Experiment {
+        Experiment {
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            engine_revision: ENGINE_REVISION,
+            request,
+        }
+    }
+
+    /// The command line that repeats the experiment; empty if there is none.
+    pub(crate) fn command(&self) -> String {
+        command_line(&self.request).unwrap_or_default()
+    }
+
+    /// Everything except the texts, with the names that users know.
+    fn facts(&self) -> Vec<CommandOption> {
+        let (command, options) = command_and_options(&self.request).unwrap_or_default();
+        let scenarios = self.request.scenarios();
+        let mut facts = vec![
+            ("version", vec![self.version.clone()]),
+            ("engine revision", vec![self.engine_revision.to_string()]),
+            ("command", vec![command.to_owned()]),
+            ("number of scenarios", vec![scenarios.len().to_string()]),
+        ];
+        facts.extend(scenarios.iter().flat_map(scenario_options).chain(options));
+        facts.push(("scenario", scenarios.iter().map(|scenario| scenario.name.clone()).collect()));
+        facts
+    }
+}
+
+impl JournalHeader for Experiment {
+    fn difference(&self, there: &Experiment) -> Option<String> {
+        let mut facts = there.facts().into_iter().zip(self.facts());
+        facts.find_map(|((what, there), (_, here))| difference_in(what, &there, &here)).or_else(|| {
+            let mut scenarios = self.request.scenarios().iter().zip(there.request.scenarios());
+            scenarios.find_map(|(here, there)| difference_in_texts(here, there))
+        })
+    }
+}
+
+/// Describes the first difference in the texts.
+fn difference_in_texts(here: &ScenarioInput, there: &ScenarioInput) -> Option<String> {
+    let names =
+        |scenario: &ScenarioInput| scenario.files.iter().map(|file| file.name.clone()).collect::<Vec<_>>();
+    let [conditions_there, conditions_here] = [there, here].map(|one| one.conditions.as_ref()?.text().ok());
+    let mut files = there.files.iter().zip(&here.files);
+    difference_in_lines("the scenario", &there.text, &here.text)
+        .or_else(|| difference_in_lines("the conditions", conditions_there?, conditions_here?))
+        .or_else(|| difference_in("input file", &names(there), &names(here)))
+        .or_else(|| {
+            files.find_map(|(there, here)| {
+                difference_in_lines(&printable(&here.name), &there.text, &here.text)
+            })
+        })
+}
+
+/// Describes the first difference between two lists.
+fn difference_in(what: &str, there: &[String], here: &[String]) -> Option<String> {
+    let position = first_difference(there, here)?;
+    let shown = |list: &[String]| match list.get(position).map(String::as_str) {
+        None => "not given".to_owned(),
+        // An option without a value.
+        Some("") => "given".to_owned(),
+        Some(item) => printable(item),
+    };
+    Some(format!("{what} {} there, {} here", shown(there), shown(here)))
+}
+
+/// Describes the first line in which two texts differ.
+fn difference_in_lines(what: &str, there: &str, here: &str) -> Option<String> {
+    let [there, here] = [there, here].map(|text| text.split('\n').collect::<Vec<_>>());
+    let position = first_difference(&there, &here)?;
+    let shown = |lines: &[&str]| match lines.get(position) {
+        None => "nothing".to_owned(),
+        Some(&"") => "empty".to_owned(),
+        // Show carriage returns, because they can be the only difference.
+        Some(line) => printable(&line.replace('\r', "\\r")),
+    };
+    Some(format!("line {} of {what}: {} there, {} here", position + 1, shown(&there), shown(&here)))
+}
+
+/// The first position at which two lists differ.
+fn first_difference<T: PartialEq>(there: &[T], here: &[T]) -> Option<usize> {
+    (0..there.len().max(here.len())).find(|position| there.get(*position) != here.get(*position))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::commands::ConditionsInput;
+    use crate::config::{Assignment, InputFile};
+
+    fn conditions(text: &str) -> Option<ConditionsInput> {
+        Some(ConditionsInput::File(InputFile::new("office.toml", text)))
+    }
+
+    fn scenario() -> ScenarioInput {
+        ScenarioInput {
+            files: vec![InputFile::new("a.log", "1\n2\n")],
+            conditions: conditions("loss = 0"),
+            ..ScenarioInput::new("small", "seed = 1\nduration = \"4m\"").set("a", 1)
+        }
+    }
+
+    fn run(scenario: ScenarioInput) -> Experiment {
+        Experiment::new(Request::Run { scenario, traffic: false })
+    }
+
+    #[test]
+    fn a_difference_in_the_program_or_the_command_is_named() {
+        let here = run(scenario());
+        assert_eq!(here.difference(&here), None);
+        let comparison = Request::Compare { scenarios: vec![scenario()], sources: Vec::new() };
+        for (there, expected) in [
+            (Experiment { version: "9.9".into(), ..here.clone() }, "version 9.9 there, 0.1.0 here"),
+            (
+                Experiment { engine_revision: 99, ..here.clone() },
+                &format!("engine revision 99 there, {ENGINE_REVISION} here"),
+            ),
+            (Experiment::new(comparison), "command compare there, run here"),
+            (
+                Experiment::new(Request::Run { scenario: scenario(), traffic: true }),
+                "--traffic given there, not given here",
+            ),
+        ] {
+            assert_eq!(here.difference(&there).as_deref(), Some(expected));
+        }
+    }
+
+    #[test]
+    fn the_first_difference_in_the_scenario_is_named() {
+        type Change = fn(&mut ScenarioInput);
+        let cases: [(Change, &str); 10] = [
+            (|there| there.set.clear(), "--set not given there, a=1 here"),
+            (|there| there.set[0].value = "2".into(), "--set a=2 there, a=1 here"),
+            (|there| there.set.push(Assignment::new("b", 3)), "--set b=3 there, not given here"),
+            (|there| there.seed = Some(4), "--seed 4 there, not given here"),
+            (|there| there.name = "large".into(), "scenario large there, small here"),
+            (|there| there.text = "seed = 2".into(), "line 1 of the scenario: seed = 2 there, seed = 1 here"),
+            (|there| there.text += "\n", "line 3 of the scenario: empty there, nothing here"),
+            (|there| there.conditions = conditions("x"), "line 1 of the conditions: x there, loss = 0 here"),
+            (|there| there.files[0].name = "b.log".into(), "input file b.log there, a.log here"),
+            (|there| there.files[0].text = "1\r\n2\n".into(), "line 1 of a.log: 1\\r there, 1 here"),
+        ];
+        for (change, expected) in cases {
+            let mut there = scenario();
+            change(&mut there);
+            assert_eq!(run(scenario()).difference(&run(there)).as_deref(), Some(expected));
+        }
+    }
+}

@@ -1,0 +1,18 @@
+//! `explain`: shows what theory predicts, and compares it with the simulation.
+
+use super::simulation::simulate_all;
+use super::{ScenarioInput, Session};
+use crate::error::Error;
+use crate::output::{Explanation, Summary};
+use crate::report::Report;
+
+pub(super) fn explain(input: &ScenarioInput, simulate: bool, session: &Session) -> Result<Report, Error> {
+    let scenario = input.read()?;
+    let explanation = if simulate {
+        let records = simulate_all(&scenario, None, session)?;
+        Explanation::with_runs(&scenario, &Summary::of(&scenario, &records), &records)
+    } else {
+        Explanation::of(&scenario)
+    };
+    Ok(Report { warnings: scenario.warnings(), ..explanation.report() })
+}

@@ -1,0 +1,166 @@
+//! The scenario of a request, and the changes to it.
+
+use std::path::PathBuf;
+
+use serde::{Deserialize, Serialize};
+
+use crate::config::{Assignment, Document, InputFile, InputFiles, closest_match};
+use crate::error::{Error, printable};
+use crate::scenario::built_in::{self, BuiltIn};
+use crate::scenario::{Scenario, cluster_size_setting, use_conditions_file};
+use crate::sweep::Sweep;
+
+/// The text of a scenario, and the changes to it. It is checked when a request is answered.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ScenarioInput {
+    /// What errors and reports call it, such as `mine.toml`.
+    pub name: String,
+    /// The scenario as TOML. `docs/scenario.md` describes all keys.
+    pub text: String,
+    /// The files that it names.
+    #[serde(default)]
+    pub files: Vec<InputFile>,
+    /// Where to find all other files. Without a folder, none is read from the disk. It is never serialised.
+    #[serde(skip)]
+    pub folder: Option<PathBuf>,
+    /// Replaces its conditions, its latency and its packet loss, like `--in`.
+    pub conditions: Option<ConditionsInput>,
+    /// Changes single values, like `--set`.
+    #[serde(default)]
+    pub set: Vec<Assignment>,
+    /// Changes the total number of nodes. Regions keep their proportions.
+    pub nodes: Option<u32>,
+    /// Changes the seed.
+    pub seed: Option<u64>,
+    /// Changes the number of runs.
+    pub replications: Option<u32>,
+}
+
+/// How the network and the processes behave.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", deny_unknown_fields)]
+pub enum ConditionsInput {
+    /// `quiet`, `rack`, `zone`, `busy` or `wan`.
+    BuiltIn(String),
+    /// A conditions file.
+    File(InputFile),
+    /// What [`ConditionsInput::from_logs`] has found. The logs themselves can be too large to keep.
+    Measured {
+        /// The name of the ping log.
+        ping: Option<String>,
+        /// The name of the garbage collection log.
+        gc: Option<String>,
+        /// The conditions as TOML.
+        text: String,
+    },
+}
+
+impl ScenarioInput {
+    /// A scenario with this name and TOML text.
+    pub fn new(name: &str, text: &str) -> ScenarioInput {
+        ScenarioInput { name: name.to_owned(), text: text.to_owned(), ..ScenarioInput::default() }
+    }
+
+    /// A scenario, sweep or real system that `hbsim list` shows.
+    pub fn built_in(name: &str) -> Result<ScenarioInput, Error> {
+        let built_in = built_in::find(name).ok_or_else(|| no_such_scenario(&printable(name)))?;
+        Ok(ScenarioInput { files: built_in.files(), ..ScenarioInput::new(name, built_in.text) })
+    }
+
+    /// Changes a value: `.set("topology.interval", "2s")`.
+    #[must_use]
+    pub fn set(mut self, key: &str, value: impl ToString) -> ScenarioInput {
+        self.set.push(Assignment::new(key, value));
+        self
+    }
+
+    /// Parses the text and applies all changes.
+    pub(super) fn document(&self) -> Result<Document, Error> {
+        let mut document = Document::parse(&self.name, &self.text)?;
+        if let Some(conditions) = &self.conditions {
+            use_conditions_file(&mut document, conditions.name(), conditions.text()?)?;
+        }
+        for set in &self.set {
+            document.set_value(&format!("--set {set}"), &set.key, &set.value)?;
+        }
+        for (key, number) in [("seed", self.seed), ("replications", self.replications.map(u64::from))] {
+            if let Some(number) = number {
+                document.set_value(&format!("--{key} {number}"), key, &number.to_string())?;
+            }
+        }
+        if let Some(nodes) = self.nodes {
+            let (path, value) = cluster_size_setting(&document, nodes)?;
+            document.set_value(&format!("--nodes {nodes}"), path, &value)?;
+        }
+        Ok(document)
+    }
+
+    pub(super) fn input_files(&self) -> InputFiles {
+        InputFiles::new(self.files.clone(), self.folder.clone())
+    }
+
+    /// Reads the scenario with all changes.
+    pub(crate) fn read(&self) -> Result<Scenario, Error> {
+        Scenario::read(&self.document()?, self.input_files())
+    }
+
+    /// Reads the scenario, or the first cell of a sweep.
+    pub(crate) fn read_first_cell(&self) -> Result<Scenario, Error> {
+        let mut document = self.document()?;
+        let sweep = Sweep::extract(&mut document, &[], &[])?;
+        let first = sweep.cells(&document, &self.input_files()).next();
+        Ok(first.expect("a sweep has a cell, or an error")?.1)
+    }
+
+    /// The same scenario with all changes and all defaults in its text.
+    pub(crate) fn resolved(&self) -> Result<ScenarioInput, Error> {
+        let scenario = self.read()?;
+        let text = scenario.to_resolved_toml()?;
+        Ok(ScenarioInput { files: scenario.files, ..ScenarioInput::new(&self.name, &text) })
+    }
+
+    /// Whether more than the name, the seed and the number of runs differs from the text.
+    pub(super) fn is_changed(&self) -> bool {
+        self.conditions.is_some()
+            || self.nodes.is_some()
+            || self.set.iter().any(|set| !["name", "seed", "replications"].contains(&set.key.as_str()))
+    }
+}
+
+fn no_such_scenario(name: &str) -> Error {
+    let help = match closest_match(name, built_in::all_names()) {
+        _ if built_in::scenarios_in(name).next().is_some() => {
+            format!("{name} is a group of scenarios; to compare them, use hbsim compare {name}")
+        }
+        _ if built_in::find_conditions(name).is_some() => {
+            format!("{name} are conditions; use hbsim run SCENARIO --in {name}")
+        }
+        Some(meant) => format!("did you mean {meant}?"),
+        None => "hbsim list shows the built-in scenarios; hbsim new creates a new one".to_owned(),
+    };
+    Error::invalid(format!("there is no scenario {name}")).with_help(help)
+}
+
+impl ConditionsInput {
+    pub(super) fn name(&self) -> &str {
+        match self {
+            ConditionsInput::BuiltIn(name) | ConditionsInput::File(InputFile { name, .. }) => name,
+            ConditionsInput::Measured { .. } => "measured",
+        }
+    }
+
+    pub(super) fn text(&self) -> Result<&str, Error> {
+        match self {
+            ConditionsInput::BuiltIn(name) => {
+                built_in::find_conditions(name).map(|found| found.text).ok_or_else(|| {
+                    let names: Vec<&str> = built_in::CONDITIONS.iter().map(BuiltIn::stem).collect();
+                    Error::invalid(format!("there are no conditions {}", printable(name)))
+                        .with_help(format!("use a file, or one of {}", names.join(", ")))
+                })
+            }
+            ConditionsInput::File(file) => Ok(&file.text),
+            ConditionsInput::Measured { text, .. } => Ok(text),
+        }
+    }
+}

@@ -1,0 +1,224 @@
+//! The questions that hbsim answers.
+
+use serde::{Deserialize, Serialize};
+
+use super::ScenarioInput;
+use crate::config::{Assignment, InputFile};
+use crate::runner::PrecisionGoal;
+use crate::tuning::{DetectionGoal, FalsePositivesGoal};
+
+/// A question, with everything that its answer depends on. Each is the command of the same name.
+///
+/// It can be read from JSON. Then fields that are empty, zero or false can be left out:
+///
+/// ```
+/// let json = r#"{ "explain": { "scenario": { "name": "mine", "text": "cluster.nodes = 9\ntopology.kind = 'swim'" } } }"#;
+/// let report = hbsim::Session::new().answer(&serde_json::from_str(json)?)?;
+/// assert!(serde_json::to_string(&report)?.contains(r#""answer":"The detection time in theory"#));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", deny_unknown_fields)]
+#[non_exhaustive]
+pub enum Request {
+    /// How soon are crashes detected, how often is a living node declared dead, and at what cost?
+    ///
+    /// ```
+    /// # use hbsim::*;
+    /// let scenario = ScenarioInput::built_in("first")?.set("cluster.nodes", 50);
+    /// let report = Session::new().answer(&Request::Run { scenario, traffic: false })?;
+    /// assert!(report.answer.starts_with("A crash is detected after"));
+    /// # Ok::<(), Error>(())
+    /// ```
+    Run {
+        /// The scenario.
+        scenario: ScenarioInput,
+        /// Whether to count the messages of each simulated second, for a chart and for `traffic.csv`.
+        #[serde(default)]
+        traffic: bool,
+    },
+    /// What do all combinations of some settings give?
+    ///
+    /// ```
+    /// # use hbsim::*;
+    /// let report = Session::new().answer(&Request::Sweep {
+    ///     scenario: ScenarioInput::built_in("first")?.set("cluster.nodes", 50),
+    ///     axes: vec![Assignment::new("topology.interval", "2s,5s"), Assignment::new("detector.misses", "2..4")],
+    ///     filters: Vec::new(),
+    ///     precision: None,
+    /// })?;
+    /// assert_eq!(report.to_csv(false).lines().count(), 1 + 2 * 3);
+    /// # Ok::<(), Error>(())
+    /// ```
+    Sweep {
+        /// The scenario. It may have a table `[sweep]`.
+        scenario: ScenarioInput,
+        /// Further keys with their values.
+        #[serde(default)]
+        axes: Vec<Assignment>,
+        /// Conditions that a cell must match, such as `detector.timeout >= 2 * topology.interval`.
+        #[serde(default)]
+        filters: Vec<String>,
+        /// Adds runs to each cell until it is this precise.
+        precision: Option<PrecisionGoal>,
+    },
+    /// How do some scenarios differ from the first one?
+    ///
+    /// ```
+    /// # use hbsim::*;
+    /// let scenarios = vec![ScenarioInput::built_in("haproxy")?, ScenarioInput::built_in("aws-target")?];
+    /// let report = Session::new().answer(&Request::Compare { scenarios, sources: Vec::new() })?;
+    /// assert!(report.answer.contains("(haproxy)"));
+    /// # Ok::<(), Error>(())
+    /// ```
+    Compare {
+        /// The scenarios.
+        scenarios: Vec<ScenarioInput>,
+        /// The folders or groups that they come from, if the report should name these instead of each scenario.
+        #[serde(default)]
+        sources: Vec<String>,
+    },
+    /// Which interval and which timeout meet these goals? At least one goal is needed.
+    ///
+    /// ```
+    /// # use hbsim::*;
+    /// let report = Session::new().answer(&Request::Tune {
+    ///     scenario: ScenarioInput::built_in("kafka-consumer")?,
+    ///     detect: Some("< 1m".parse()?),
+    ///     false_positives: Some("< 1/month".parse()?),
+    ///     over: Vec::new(),
+    /// })?;
+    /// assert!(!report.missed_goal);
+    /// # Ok::<(), Error>(())
+    /// ```
+    Tune {
+        /// The scenario. Without conditions, it is judged in a cloud zone.
+        scenario: ScenarioInput,
+        /// How soon a crash must be detected.
+        detect: Option<DetectionGoal>,
+        /// How often a living node may be declared dead.
+        false_positives: Option<FalsePositivesGoal>,
+        /// Only these intervals or timeouts are tried.
+        #[serde(default)]
+        over: Vec<Assignment>,
+    },
+    /// How did one wrong opinion come about, or how was one crash detected? By default, this is about the first wrong
+    /// opinion, or else the first crash.
+    ///
+    /// ```
+    /// # use hbsim::*;
+    /// let scenario = ScenarioInput::built_in("gc-pauses")?;
+    /// let report = Session::new().answer(&Request::Why { scenario, run: 0, wrong_opinion: Some(1), crash: None })?;
+    /// assert!(report.answer.contains("paused"));
+    /// # Ok::<(), Error>(())
+    /// ```
+    Why {
+        /// The scenario.
+        scenario: ScenarioInput,
+        /// The number of the run, from 0.
+        #[serde(default)]
+        run: u32,
+        /// The number of a wrong opinion in this run, from 1.
+        wrong_opinion: Option<u32>,
+        /// Instead, the number of a crash, from 1.
+        crash: Option<u32>,
+    },
+    /// Do the logs of a node explain a real false positive? At least one log is needed.
+    ///
+    /// ```
+    /// # use hbsim::*;
+    /// let log = "[2024-05-17T03:02:50.000+0000][info][gc] GC(7) Pause Full 24M->4M(256M) 50000.0ms";
+    /// let report = Session::new().answer(&Request::Incident {
+    ///     scenario: ScenarioInput::built_in("kafka-consumer")?,
+    ///     at: "03:02".to_owned(),
+    ///     gc: Some(InputFile::new("gc.log", log)),
+    ///     gc_start: None,
+    ///     ping: None,
+    ///     ping_start: None,
+    /// })?;
+    /// assert!(report.answer.contains("a pause of 50 s"));
+    /// # Ok::<(), Error>(())
+    /// ```
+    Incident {
+        /// The system with its settings.
+        scenario: ScenarioInput,
+        /// The time of the alarm: `03:02`, or `2024-05-17 03:02:10 +02:00`. Date and time zone default to those of the logs.
+        at: String,
+        /// The output of `ping`, or probe durations from Prometheus.
+        ping: Option<InputFile>,
+        /// A log of Java's garbage collector, or pauses from Prometheus.
+        gc: Option<InputFile>,
+        /// The date and time of the first ping, if its log has none.
+        ping_start: Option<String>,
+        /// The same for the garbage collection log.
+        gc_start: Option<String>,
+    },
+    /// What does theory predict, and by which formulas?
+    ///
+    /// ```
+    /// # use hbsim::*;
+    /// let scenario = ScenarioInput::built_in("first")?.set("cluster.nodes", 50);
+    /// let report = Session::new().answer(&Request::Explain { scenario, simulate: true })?;
+    /// assert!(report.to_text(false).contains("contradicts none"));
+    /// # Ok::<(), Error>(())
+    /// ```
+    Explain {
+        /// The scenario.
+        scenario: ScenarioInput,
+        /// Whether to check each prediction against the simulation.
+        #[serde(default)]
+        simulate: bool,
+    },
+    /// Is a scenario valid, and what would it cost to simulate? It is an error if it needs too much time or memory.
+    ///
+    /// ```
+    /// # use hbsim::*;
+    /// let report = Session::new().answer(&Request::Check { scenario: ScenarioInput::built_in("first")? })?;
+    /// assert!(report.warnings.is_empty());
+    /// # Ok::<(), Error>(())
+    /// ```
+    Check {
+        /// The scenario.
+        scenario: ScenarioInput,
+    },
+    /// Which conditions do these logs show? The text of the report is a conditions file.
+    ///
+    /// ```
+    /// # use hbsim::*;
+    /// let ping = InputFile::new("ping.log", "64 bytes from 192.0.2.1: icmp_seq=1 ttl=57 time=12.4 ms");
+    /// let report = Session::new().answer(&Request::Measure { ping: Some(ping), gc: None })?;
+    /// assert!(report.to_text(false).contains("6.2ms"));
+    /// # Ok::<(), Error>(())
+    /// ```
+    Measure {
+        /// The output of `ping`, or probe durations from Prometheus.
+        ping: Option<InputFile>,
+        /// A log of Java's garbage collector, or pauses from Prometheus.
+        gc: Option<InputFile>,
+    },
+    /// Which real systems are built in, and what does theory predict for each?
+    ///
+    /// ```
+    /// # use hbsim::*;
+    /// assert!(Session::new().answer(&Request::ListSystems)?.to_csv(false).contains("\nkubernetes-node,"));
+    /// # Ok::<(), Error>(())
+    /// ```
+    ListSystems,
+}
+
+impl Request {
+    /// The scenarios that it is about.
+    pub(crate) fn scenarios(&self) -> &[ScenarioInput] {
+        match self {
+            Request::Run { scenario, .. }
+            | Request::Sweep { scenario, .. }
+            | Request::Tune { scenario, .. }
+            | Request::Why { scenario, .. }
+            | Request::Incident { scenario, .. }
+            | Request::Explain { scenario, .. }
+            | Request::Check { scenario } => std::slice::from_ref(scenario),
+            Request::Compare { scenarios, .. } => scenarios,
+            Request::Measure { .. } | Request::ListSystems => &[],
+        }
+    }
+}

@@ -1,0 +1,137 @@
+//! `run`: simulates a scenario.
+
+use super::{Detail, Execution, ScenarioInput};
+use crate::config::Assignment;
+use crate::engine::control::RunControl;
+use crate::error::Error;
+use crate::metrics::RunRecord;
+use crate::output::{
+    ChartData, RunFiles, RunReport, Summary, Timeline, check_expectation, few_runs_remark, write_runs_csv,
+    write_scenario,
+};
+use crate::report::{Remark, Report};
+use crate::runner::{Plan, RunCost, Runner, ScenarioRunner};
+use crate::scenario::{Scenario, cluster_size_setting};
+
+/// A run is only simulated again for its timeline if it has fewer events and needs less memory than this.
+const MAX_EVENTS_TO_REPEAT: f64 = 2e7;
+const MAX_BYTES_TO_REPEAT: f64 = 2e9;
+
+pub(super) struct RunJob {
+    scenario: Scenario,
+    assignments: Vec<Assignment>,
+    is_changed: bool,
+    counts_by_second: bool,
+}
+
+impl RunJob {
+    pub(super) fn prepare(input: &mut ScenarioInput, counts_by_second: bool) -> Result<RunJob, Error> {
+        let scenario = input.read()?;
+        input.files.clone_from(&scenario.files);
+        let mut assignments = input.set.clone();
+        if let Some(nodes) = input.nodes {
+            let (key, value) = cluster_size_setting(&input.document()?, nodes)?;
+            assignments.push(Assignment::new(key, value));
+        }
+        Ok(RunJob { scenario, assignments, is_changed: input.is_changed(), counts_by_second })
+    }
+
+    pub(super) fn warnings(&self) -> Vec<String> {
+        self.scenario.warnings()
+    }
+
+    pub(super) fn execute(&self, execution: &mut Execution) -> Result<Report, Error> {
+        let mut chart_data = ChartData::of(&self.scenario);
+        let (records, mut remarks) = self.simulate(execution, &mut chart_data)?;
+        let scenario = &Scenario { replications: records.len() as u32, ..self.scenario.clone() };
+        let summary = &Summary::of(scenario, &records);
+        let run = RunReport {
+            assignments: &self.assignments,
+            is_changed: self.is_changed,
+            scenario,
+            summary,
+            records: &records,
+            chart_data: &chart_data,
+        };
+        write_tables(&run, execution)?;
+        remarks.extend(few_runs_remark(summary.replications));
+        let mut report = Report { data: Summary::table([summary]), remarks, ..describe(&run, execution)? };
+        for expectation in &scenario.expectations {
+            let result = check_expectation(expectation, summary);
+            report.missed_goal |= !result.met;
+            report
+                .remarks
+                .push(Remark { is_important: !result.met, ..Remark::new(format!("expect {}", result.text)) });
+        }
+        Ok(report)
+    }
+
+    /// Simulates the runs that are not finished, and writes the details of all.
+    fn simulate(
+        &self,
+        execution: &mut Execution,
+        chart_data: &mut ChartData,
+    ) -> Result<(Vec<RunRecord>, Vec<Remark>), Error> {
+        let plan = Plan::of_scenarios(vec![self.scenario.clone()], self.counts_by_second);
+        let create_files = |folder| RunFiles::create(folder, &self.scenario, self.counts_by_second);
+        let mut files = execution.folder.as_ref().map(create_files).transpose()?;
+        execution.simulate(Runner::new(&plan), &mut [&mut files, chart_data])?;
+        let left_out = files.as_ref().map_or(0, |files| files.wrong_opinions_left_out);
+        files.map_or(Ok(()), RunFiles::finish)?;
+        execution.add_to_manifest("wrong_opinions_left_out", left_out as i64);
+
+        let records = execution.result(&plan, 0, None)?.records;
+        let planned = self.scenario.replications.into();
+        let mut remarks = Vec::from_iter(execution.count_finished(records.len() as u64, planned, "runs")?);
+        if left_out > 0 {
+            remarks.push(Remark::new(format!(
+                "note: {left_out} wrong opinions were counted but are not listed in wrong_opinions.csv"
+            )));
+        }
+        Ok((records, remarks))
+    }
+}
+
+fn write_tables(run: &RunReport<'_>, execution: &mut Execution) -> Result<(), Error> {
+    let RunReport { scenario, summary, records, .. } = *run;
+    let Some(folder) = &execution.folder else { return Ok(()) };
+    Summary::table([summary]).write(execution.csv, folder.file("summary.csv")?)?;
+    write_runs_csv(scenario, records, execution.csv, folder.file("runs.csv")?)?;
+    write_scenario(folder, "scenario.toml", &scenario.to_resolved_toml()?, &scenario.files)?;
+    execution.add_to_manifest("seed", summary.seed as i64);
+    execution.add_to_manifest("replications", summary.replications);
+    execution.add_to_manifest("digest", summary.digest());
+    Ok(())
+}
+
+/// The texts and charts, as far as they are needed.
+fn describe(run: &RunReport<'_>, execution: &Execution) -> Result<Report, Error> {
+    if execution.detail == Detail::Data {
+        return Ok(Report::default());
+    }
+    let with_details = execution.detail >= Detail::Sections;
+    let is_shown = with_details || run.needs_timeline();
+    let timeline = is_shown.then(|| timeline(run.scenario, run.records, &execution.control)).flatten();
+    execution.check_interrupted()?;
+    Ok(run.report(timeline.as_ref(), with_details))
+}
+
+/// Simulates the first run with a wrong opinion, or else with a crash, twice again: to choose nodes, and to record their
+/// events. Returns `None` if that would take too long, or if it was stopped.
+pub(crate) fn timeline<'a>(
+    scenario: &'a Scenario,
+    records: &[RunRecord],
+    control: &RunControl,
+) -> Option<Timeline<'a>> {
+    let runner = ScenarioRunner { scenario, by_second: false };
+    let RunCost { events, memory_bytes, .. } = RunCost::of(&runner);
+    if events > MAX_EVENTS_TO_REPEAT || memory_bytes > MAX_BYTES_TO_REPEAT {
+        return None;
+    }
+    let dullness =
+        |run: &&RunRecord| (run.outcome.wrong_opinions_total() == 0, run.outcome.crashes.is_empty());
+    let run = records.iter().min_by_key(dullness).map_or(0, |run| run.number);
+    let (nodes, filter) =
+        Timeline::choose_nodes(scenario, run, &runner.simulate(run, None, control)?.outcome);
+    Some(Timeline::new(scenario, run, nodes, &runner.simulate(run, Some(filter), control)?.event_log))
+}

@@ -1,0 +1,106 @@
+//! How requests are answered: threads, memory and progress.
+
+use std::fmt;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use crate::engine::control::{Progress, ProgressCallback, RunControl};
+use crate::error::{Error, ErrorKind};
+use crate::runner::{Plan, available_memory};
+use crate::scenario::Scenario;
+
+/// Answers requests. None of its settings changes a result.
+#[derive(Clone, Default)]
+#[must_use]
+pub struct Session {
+    threads: Option<usize>,
+    memory: Option<u64>,
+    on_progress: Option<ProgressCallback>,
+}
+
+impl Session {
+    /// Uses as many threads as the cores and the free memory allow.
+    pub fn new() -> Session {
+        Session::default()
+    }
+
+    /// Simulates on this many threads. With one, all runs are simulated on the calling thread.
+    pub fn threads(self, threads: usize) -> Session {
+        Session { threads: Some(threads), ..self }
+    }
+
+    /// Refuses requests whose runs are estimated to need more than this many bytes.
+    pub fn memory(self, bytes: u64) -> Session {
+        Session { memory: Some(bytes), ..self }
+    }
+
+    /// Calls a function before each run and every few milliseconds during it, from the threads that simulate. If it returns
+    /// `Break`, the request ends with [`ErrorKind::Interrupted`].
+    ///
+    /// ```
+    /// # use hbsim::*;
+    /// use std::ops::ControlFlow::{Break, Continue};
+    ///
+    /// let session = Session::new().on_progress(|progress| if progress.share_done < 0.1 { Continue(()) } else { Break(()) });
+    /// let answer = session.answer(&Request::Run { scenario: ScenarioInput::built_in("first")?, traffic: false });
+    /// assert_eq!(answer.unwrap_err().kind(), ErrorKind::Interrupted);
+    /// # Ok::<(), Error>(())
+    /// ```
+    pub fn on_progress(
+        self,
+        callback: impl Fn(Progress) -> ControlFlow<()> + Send + Sync + 'static,
+    ) -> Session {
+        Session { on_progress: Some(Arc::new(callback)), ..self }
+    }
+
+    /// The control for the runs of one request.
+    pub(super) fn control(&self) -> RunControl {
+        RunControl::new(self.on_progress.clone())
+    }
+
+    /// The control for a command that simulates this many single runs itself. Returns an error if one needs too much time
+    /// or memory.
+    pub(super) fn control_single_runs(&self, scenario: &Scenario, runs: u32) -> Result<RunControl, Error> {
+        const WORK_OF_A_RUN: u64 = 1_000;
+        self.threads_for(
+            &Plan::of_scenarios(vec![Scenario { replications: 1, ..scenario.clone() }], false),
+            false,
+        )?;
+        let control = self.control().with_work(WORK_OF_A_RUN);
+        control.plan(u64::from(runs) * WORK_OF_A_RUN);
+        Ok(control)
+    }
+
+    /// The number of threads for a plan. Returns an error if its runs need too much time or memory. `keeps_runs` says
+    /// whether all finished runs stay in memory.
+    pub(super) fn threads_for(&self, plan: &Plan, keeps_runs: bool) -> Result<usize, Error> {
+        let memory = self.memory.map_or_else(available_memory, |bytes| bytes as f64);
+        let units = (0..plan.groups()).map(|group| plan.replications(group)).fold(0, u32::saturating_add);
+        let kept = if keeps_runs { units } else { 0 };
+        let fitting = |group: u32| plan.cost(group).max_parallel_runs(kept, memory);
+        let fitting = (0..plan.groups()).map(fitting).min().unwrap_or(1);
+        let cores = std::thread::available_parallelism().map_or(1, usize::from);
+        let threads = self.threads.unwrap_or(cores.min(fitting)).clamp(1, units.max(1) as usize);
+        for group in 0..plan.groups() {
+            let name = || plan.scenario(plan.cells_in_group(group)[0]).map(|scenario| scenario.name);
+            if let Some(reason) = plan.cost(group).too_many_events() {
+                return Err(Error::invalid(format!("{}: {reason}", name()?)));
+            }
+            if let Some(reason) = plan.cost(group).too_much_memory(kept, threads, memory) {
+                // Unless the user has set the limit, it is one of the system and not a mistake in the input.
+                let kind = if self.memory.is_some() { ErrorKind::InvalidInput } else { ErrorKind::System };
+                return Err(Error::new(kind, format!("{}: {reason}", name()?)));
+            }
+        }
+        Ok(threads)
+    }
+}
+
+impl fmt::Debug for Session {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Session")
+            .field("threads", &self.threads)
+            .field("memory", &self.memory)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,62 @@
+//! Simulates a scenario for Rust code that wants numbers instead of a report.
+
+use super::{Execution, ScenarioInput, Session};
+use crate::detectors::{AnyDetector, DynDetector};
+use crate::engine::traits::Detector;
+use crate::error::Error;
+use crate::metrics::RunRecord;
+use crate::output::Summary;
+use crate::runner::{Plan, Runner};
+use crate::scenario::Scenario;
+
+/// Simulates all runs of a scenario, with its own detector or with yours.
+///
+/// ```
+/// # use hbsim::*;
+/// let scenario = ScenarioInput::built_in("first")?.set("cluster.nodes", 50);
+///
+/// let summary = Simulation::new(&scenario)?.run(&Session::new())?;
+///
+/// let detection_time = summary.estimate(Metric::DetectionMean).expect("there are crashes");
+/// assert!((10.0..15.2).contains(&detection_time.value));
+/// assert_eq!(summary.estimate(Metric::Elections), None);
+/// # Ok::<(), Error>(())
+/// ```
+#[must_use]
+pub struct Simulation<'a> {
+    scenario: Scenario,
+    detector: Option<AnyDetector<'a>>,
+}
+
+impl<'a> Simulation<'a> {
+    /// Reads the scenario, and reports its errors.
+    pub fn new(scenario: &ScenarioInput) -> Result<Simulation<'a>, Error> {
+        Ok(Simulation { scenario: scenario.read()?, detector: None })
+    }
+
+    /// Uses another detector. All other settings of the scenario still apply. `examples/own_detector.rs` shows how.
+    pub fn with_detector(self, detector: &'a impl Detector) -> Simulation<'a> {
+        Simulation { detector: Some(detector.as_any_detector()), ..self }
+    }
+
+    /// Simulates all runs. The summary is the same as that of `hbsim run`.
+    pub fn run(&self, session: &Session) -> Result<Summary, Error> {
+        if self.detector.is_some() && self.scenario.detector.is_disabled() {
+            let reason =
+                format!("topology kind \"{}\" has its own failure detector", self.scenario.topology.kind());
+            return Err(Error::invalid(reason).with_help("try your detector with another topology"));
+        }
+        Ok(Summary::of(&self.scenario, &simulate_all(&self.scenario, self.detector, session)?))
+    }
+}
+
+/// All runs of a scenario, without their details.
+pub(super) fn simulate_all(
+    scenario: &Scenario,
+    detector: Option<AnyDetector<'_>>,
+    session: &Session,
+) -> Result<Vec<RunRecord>, Error> {
+    let (plan, mut execution) = (Plan::of_scenarios(vec![scenario.clone()], false), Execution::new(session));
+    execution.simulate(Runner { detector, ..Runner::new(&plan) }, &mut [])?;
+    Ok(execution.result(&plan, 0, None)?.records)
+}

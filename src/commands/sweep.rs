@@ -1,0 +1,183 @@
+//! `sweep`: simulates all combinations of some settings. The results are made from the finished runs, cell by cell.
+
+use std::collections::BTreeSet;
+
+use super::check::{CostEstimate, cost_of_cells};
+use super::{Detail, Execution, ScenarioInput, Session};
+use crate::config::Assignment;
+use crate::engine::digest::Digest;
+use crate::error::Error;
+use crate::output::{
+    CellColumns, CellRow, CsvColumns, SweepReport, conditions_notes, few_runs_remark, write_scenario,
+};
+use crate::report::{DataTable, DataWriter, Remark, Report};
+use crate::runner::{Journal, Plan, PrecisionGoal, Runner, Shard};
+use crate::sweep::Sweep;
+use crate::units::numbers::counted;
+
+pub(crate) struct SweepJob {
+    plan: Plan,
+    precision: Option<PrecisionGoal>,
+    /// The text of the file, and whether the request changes it.
+    text: String,
+    is_changed: bool,
+}
+
+/// Totals over all cells.
+#[derive(Default)]
+struct SweepTotals {
+    runs: u64,
+    planned_runs: u64,
+    simulations: u64,
+    digest: Digest,
+    /// Cells that did not reach the requested precision.
+    imprecise_cells: u32,
+}
+
+impl SweepJob {
+    pub(super) fn prepare(
+        input: &mut ScenarioInput,
+        axes: &[Assignment],
+        filters: &[String],
+        precision: Option<PrecisionGoal>,
+    ) -> Result<SweepJob, Error> {
+        let mut document = input.document()?;
+        let sweep = Sweep::extract(&mut document, axes, filters)?;
+        let plan = Plan::of_sweep(document, input.input_files(), sweep)?;
+        input.files = plan.files().to_vec();
+        let is_changed = input.is_changed() || !axes.is_empty() || !filters.is_empty();
+        Ok(SweepJob { plan, precision, text: input.text.clone(), is_changed })
+    }
+
+    fn runner(&self, shard: Shard) -> Runner<'_> {
+        Runner { shard, precision: self.precision, ..Runner::new(&self.plan) }
+    }
+
+    /// The cells and their cost. `keeps_runs` says whether all finished runs would stay in memory.
+    pub(crate) fn cost(&self, session: &Session, keeps_runs: bool) -> CostEstimate {
+        cost_of_cells(&self.plan, session.threads_for(&self.plan, keeps_runs))
+    }
+
+    /// Only simulates the runs of one shard.
+    pub(crate) fn simulate(&self, shard: Shard, execution: &mut Execution) -> Result<(), Error> {
+        execution.simulate(self.runner(shard), &mut [])
+    }
+
+    /// The shards, out of `count`, whose runs are not all in the journal.
+    pub(crate) fn unfinished_shards(
+        &self,
+        count: u32,
+        journal: &mut Journal,
+    ) -> Result<BTreeSet<Shard>, Error> {
+        let mut shards = BTreeSet::new();
+        for group in 0..self.plan.groups() {
+            let units = self.runner(Shard::ALL).missing_units(group, journal)?.into_iter();
+            shards.extend(units.map(|unit| self.plan.shard_of(unit, count, self.precision.is_some())));
+        }
+        Ok(shards)
+    }
+
+    pub(super) fn execute(&self, execution: &mut Execution, command: &str) -> Result<Report, Error> {
+        self.simulate(Shard::ALL, execution)?;
+        let (report, totals) = self.report(execution)?;
+        let Some(folder) = &execution.folder else { return Ok(report) };
+        // The stored file is unchanged, so the command line with all changes is added as a comment.
+        let text = format!("# {}\n{}", command.replace(char::is_control, " "), self.text);
+        write_scenario(folder, "scenario.toml", &text, self.plan.files())?;
+        let writer = report.data.writer(execution.csv, folder.file("summary.csv")?)?;
+        self.write_rows(execution, writer)?;
+        execution.add_to_manifest("cells", self.plan.cells());
+        execution.add_to_manifest("groups", self.plan.groups());
+        execution.add_to_manifest("runs", totals.runs as i64);
+        execution.add_to_manifest("digest", totals.digest.to_string());
+        Ok(report)
+    }
+
+    fn report(&self, execution: &mut Execution) -> Result<(Report, SweepTotals), Error> {
+        let (plan, columns) = (&self.plan, self.columns());
+        let (mut report, mut csv) = (SweepReport::new(plan.cells()), CsvColumns::new(columns.names()));
+        plan.columns().iter().for_each(|key| csv.include(key));
+        let (mut rows, mut fewest_runs) = (Vec::new(), u32::MAX);
+        let keeps_rows = execution.detail == Detail::Everything;
+        let totals = self.summarise_cells(execution, &mut |row| {
+            let cells = columns.cells(row);
+            csv.inspect(&cells);
+            rows.extend(keeps_rows.then_some(cells));
+            fewest_runs = fewest_runs.min(row.summary.replications);
+            report.add(row);
+            Ok(())
+        })?;
+        let partial = execution.count_finished(totals.runs, totals.planned_runs, "runs")?;
+
+        let scenario = plan.scenario(0)?;
+        let mut report = report.finish(&scenario, self.is_changed, plan.axes());
+        report.overview.extend(conditions_notes(&scenario));
+        report.footer = totals.lines(plan, self.precision);
+        report.data = DataTable { rows, ..csv.into_table() };
+        report.remarks.extend(partial);
+        report.remarks.extend(report.footer.iter().map(Remark::for_data));
+        report.remarks.extend(few_runs_remark(fewest_runs));
+        Ok((report, totals))
+    }
+
+    /// Writes a row for each cell. The cells are summarised again, because all rows may not fit into memory.
+    pub(super) fn write_rows(
+        &self,
+        execution: &mut Execution,
+        mut writer: DataWriter<'_>,
+    ) -> Result<(), Error> {
+        let columns = self.columns();
+        self.summarise_cells(execution, &mut |row| Ok(writer.add(&columns.cells(row))?))?;
+        Ok(writer.finish()?)
+    }
+
+    fn columns(&self) -> CellColumns {
+        CellColumns::new(&self.plan.columns(), (0..self.plan.cells()).map(|cell| self.plan.labels(cell)))
+    }
+
+    /// Summarises the runs of each cell, in order.
+    fn summarise_cells(
+        &self,
+        execution: &mut Execution,
+        handle_row: &mut dyn FnMut(&CellRow) -> Result<(), Error>,
+    ) -> Result<SweepTotals, Error> {
+        let (plan, mut totals) = (&self.plan, SweepTotals::default());
+        // The largest number of runs of a cell is the number of simulations of its group.
+        let mut simulations = vec![0; plan.groups() as usize];
+        for cell in 0..plan.cells() {
+            let result = execution.result(plan, cell, self.precision.as_ref())?;
+            totals.planned_runs += u64::from(result.scenario.replications);
+            if result.records.is_empty() {
+                continue; // The budget ended before.
+            }
+            let row = CellRow::of(cell, plan.labels(cell), &result.scenario, &result.records);
+            let runs = result.records.len() as u64;
+            totals.runs += runs;
+            totals.digest.add_digest(row.summary.digest);
+            totals.imprecise_cells +=
+                u32::from(self.precision.is_some_and(|goal| !goal.is_met(&result.records)));
+            let of_group = &mut simulations[plan.group_of(cell) as usize];
+            *of_group = runs.max(*of_group);
+            handle_row(&row)?;
+        }
+        Ok(SweepTotals { simulations: simulations.iter().sum(), ..totals })
+    }
+}
+
+impl SweepTotals {
+    /// The summary below the results.
+    fn lines(&self, plan: &Plan, precision: Option<PrecisionGoal>) -> Vec<String> {
+        let (runs, simulations) =
+            (counted(self.runs as f64, "run"), counted(self.simulations as f64, "simulation"));
+        let mut lines =
+            vec![format!("{}, {runs}, from {simulations}.", counted(plan.cells().into(), "cell"))];
+        if let Some(precision) = precision.filter(|_| self.imprecise_cells > 0) {
+            lines.push(format!(
+                "{} did not reach the precision {precision}.",
+                counted(self.imprecise_cells.into(), "cell")
+            ));
+        }
+        lines.push(format!("digest {}", self.digest));
+        lines
+    }
+}

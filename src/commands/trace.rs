@@ -1,0 +1,134 @@
+//! `trace`: all events of one run, or of a part of it. Its result is a file for other programs, not a report.
+
+use std::io;
+use std::sync::Arc;
+
+use super::why::check_run;
+use super::{ScenarioInput, Session};
+use crate::engine::cluster::NodeId;
+use crate::engine::event_log::{EventFilter, EventSelector, RecordedEvents};
+use crate::error::Error;
+use crate::output::Trace;
+use crate::runner::ScenarioRunner;
+use crate::scenario::Scenario;
+use crate::units::numbers::exact_seconds;
+use crate::units::range::TimeRange;
+use crate::units::time::{Span, Time};
+
+/// Which events to write, and how.
+pub(crate) struct TraceRequest {
+    pub scenario: ScenarioInput,
+    pub run: u32,
+    pub from: Option<Span>,
+    pub until: Option<Span>,
+    pub nodes: Option<TracedNodes>,
+    pub max_events: usize,
+    pub format: TraceFormat,
+}
+
+/// Selects events by the nodes that take part, such as `m0,n0..n9`. Faults of the network are always included.
+pub(crate) enum TracedNodes {
+    /// At least one of them.
+    Of(String),
+    /// No others.
+    Among(String),
+}
+
+/// The output format of a trace.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "cli", derive(clap::ValueEnum))]
+pub(crate) enum TraceFormat {
+    /// One JSON object per line and event
+    Json,
+    /// A file for ui.perfetto.dev
+    Perfetto,
+}
+
+impl TraceFormat {
+    /// A text that each trace in this format contains near its beginning.
+    pub(crate) fn signature(self) -> &'static str {
+        match self {
+            TraceFormat::Json => "{\"event\":\"trace\",\"scenario\":",
+            TraceFormat::Perfetto => "\"otherData\":{\"event\":\"trace\",",
+        }
+    }
+}
+
+/// The text of the trace, and a note if events are missing in it.
+pub(crate) fn trace(request: &TraceRequest, session: &Session) -> Result<(String, Option<String>), Error> {
+    let TraceRequest { run, max_events, .. } = *request;
+    let scenario = &request.scenario.read()?;
+    check_run(run, scenario)?;
+    let window = time_window(request, scenario.duration)?;
+    let (selects, nodes) = selector(request.nodes.as_ref(), scenario)?;
+    let control = session.control_single_runs(scenario, 1)?;
+    let filter = EventFilter { from: window.from, until: window.until, max_events, selects };
+    let output = ScenarioRunner { scenario, by_second: false }.simulate(run, Some(filter), &control);
+    let event_log = &output.ok_or_else(Error::interrupted)?.event_log;
+    let trace = Trace { scenario, run, window, nodes: nodes.as_deref(), event_log };
+    let text = match request.format {
+        TraceFormat::Json => trace.to_json_lines(),
+        TraceFormat::Perfetto => trace.to_perfetto(),
+    };
+    Ok((text.map_err(io::Error::other)?, omitted_events_note(&trace)))
+}
+
+/// The note about events that are missing in the trace, if any. A later start helps against missing events in the time
+/// window, but not against a missing state at its start.
+fn omitted_events_note(trace: &Trace<'_>) -> Option<String> {
+    let RecordedEvents { active_before, events, omitted, omitted_before } = trace.event_log;
+    let (written, all) = (events.len(), events.len() as u64 + omitted);
+    let until = exact_seconds(trace.complete_until().since_start());
+    let in_window = format!("note: the trace contains the first {written} of {all} events, up to {until} s");
+    let (written, all) = (active_before.len(), active_before.len() as u64 + omitted_before);
+    let before_window = format!(
+        "note: the trace contains {written} of {all} earlier events that describe the state at its start"
+    );
+    match (omitted, omitted_before) {
+        (0, 0) => None,
+        (_, 0) => Some(format!(
+            "{in_window}\n  = select a shorter time with --from and --until, or nodes with --of or --among, or increase --max-events"
+        )),
+        (0, _) => {
+            Some(format!("{before_window}\n  = select nodes with --of or --among, or increase --max-events"))
+        }
+        _ => Some(format!(
+            "{in_window}\n{before_window}\n  = select nodes with --of or --among, or increase --max-events; --from and --until \
+             only reduce the former"
+        )),
+    }
+}
+
+fn time_window(request: &TraceRequest, duration: Span) -> Result<TimeRange<Time>, Error> {
+    let (from, until) = (request.from.unwrap_or(Span::ZERO), request.until.unwrap_or(duration).min(duration));
+    if from > duration {
+        let reason = format!("--from {from} is after the end of the run at {duration}");
+        return Err(Error::invalid(reason).with_help("use an earlier time"));
+    }
+    if until < from {
+        let reason = format!("--until {until} is before --from {from}");
+        return Err(Error::invalid(reason).with_help("write the earlier time after --from"));
+    }
+    Ok(TimeRange { from: Time::ZERO + from, until: Time::ZERO + until })
+}
+
+/// The selector of events, and its description for the trace.
+fn selector(
+    nodes: Option<&TracedNodes>,
+    scenario: &Scenario,
+) -> Result<(EventSelector, Option<String>), Error> {
+    let Some(nodes) = nodes else { return Ok((Arc::new(|_| true), None)) };
+    let (option, selectors) = match nodes {
+        TracedNodes::Of(selectors) => ("of", selectors),
+        TracedNodes::Among(selectors) => ("among", selectors),
+    };
+    let ranges = scenario.select_nodes(&format!("--{option}"), selectors)?;
+    let is_selected = move |(_, node): (&str, NodeId)| ranges.iter().any(|range| range.contains(&node.0));
+    let selects: EventSelector = match nodes {
+        TracedNodes::Of(_) => {
+            Arc::new(move |event| event.nodes().next().is_none() || event.nodes().any(&is_selected))
+        }
+        TracedNodes::Among(_) => Arc::new(move |event| event.nodes().all(&is_selected)),
+    };
+    Ok((selects, Some(format!("{option} {selectors}"))))
+}

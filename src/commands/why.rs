@@ -1,0 +1,122 @@
+//! `why`: explains one wrong opinion, or how one crash was detected.
+
+use super::{ScenarioInput, Session};
+use crate::engine::outcome::run_outcome::{MAX_WRONG_OPINIONS, Outcome};
+use crate::error::Error;
+use crate::output::{Clock, Incident, IncidentKind};
+use crate::report::Report;
+use crate::runner::{RunCost, ScenarioRunner};
+use crate::scenario::Scenario;
+
+/// In runs with more events, suggestions are not tested, because that would take too long.
+const MAX_EVENTS_TO_TRY: f64 = 2e7;
+
+/// What to explain. Numbers start at 1.
+#[derive(Clone, Copy)]
+pub(super) enum Subject {
+    WrongOpinion(usize),
+    Crash(usize),
+    /// The first wrong opinion, or else the first crash.
+    First,
+}
+
+pub(super) fn why(
+    input: &ScenarioInput,
+    run: u32,
+    subject: Subject,
+    session: &Session,
+) -> Result<Report, Error> {
+    let scenario = &input.read()?;
+    check_run(run, scenario)?;
+    // The first simulation finds the incident, the second records the events around it.
+    let control = session.control_single_runs(scenario, 2)?;
+    let runner = ScenarioRunner { scenario, by_second: false };
+    let simulate = |filter| runner.simulate(run, filter, &control).ok_or_else(Error::interrupted);
+    let outcome = &simulate(None)?.outcome;
+    let (number, kind) = subject.find(outcome, run)?;
+    let incident = Incident { scenario, run, number, kind, outcome, clock: Clock(None) };
+    let events = simulate(Some(incident.event_filter()))?.event_log;
+
+    let is_expensive = RunCost::of(&runner).events > MAX_EVENTS_TO_TRY;
+    let helps = |setting: &str, is_better: &dyn Fn(&Outcome) -> bool| {
+        // Settings that are invalid for this scenario are not suggested.
+        let Ok(scenario) = &read_with(input, setting) else { return false };
+        let runner = ScenarioRunner { scenario, by_second: false };
+        is_expensive || runner.simulate(run, None, &control).is_some_and(|other| is_better(&other.outcome))
+    };
+    let explanation = incident.explain(&events, &helps);
+    if control.must_stop() { Err(Error::interrupted()) } else { Ok(explanation.to_report()) }
+}
+
+fn read_with(input: &ScenarioInput, setting: &str) -> Result<Scenario, Error> {
+    let mut document = input.document()?;
+    document.set(setting)?;
+    Scenario::read(&document, input.input_files())
+}
+
+/// Returns an error if there is no run with this number.
+pub(super) fn check_run(requested: u32, scenario: &Scenario) -> Result<(), Error> {
+    let existing = match scenario.replications {
+        runs if requested < runs => return Ok(()),
+        1 => "the only one is 0".to_owned(),
+        runs => format!("they are numbered from 0 to {}", runs - 1),
+    };
+    Err(Error::invalid(format!("there is no run {requested}: {existing}"))
+        .with_help("use --replications to simulate more"))
+}
+
+impl Subject {
+    pub(super) fn new(wrong_opinion: Option<u32>, crash: Option<u32>) -> Result<Subject, Error> {
+        match (wrong_opinion, crash) {
+            (Some(number), None) => Ok(Subject::WrongOpinion(number as usize)),
+            (None, Some(number)) => Ok(Subject::Crash(number as usize)),
+            (None, None) => Ok(Subject::First),
+            (Some(_), Some(_)) => Err(Error::invalid("only one event can be explained at a time")
+                .with_help("give either `wrong_opinion` or `crash`")),
+        }
+    }
+
+    /// The incident and its number.
+    fn find(self, outcome: &Outcome, run: u32) -> Result<(usize, IncidentKind<'_>), Error> {
+        let Outcome { wrong_opinions, crashes, .. } = outcome;
+        let wrong_opinion = |number: usize| {
+            Some((number, IncidentKind::WrongOpinion(wrong_opinions.get(number.checked_sub(1)?)?)))
+        };
+        let crash = |number: usize| Some((number, IncidentKind::Crash(crashes.get(number.checked_sub(1)?)?)));
+        match self {
+            Subject::WrongOpinion(number) => wrong_opinion(number)
+                .ok_or_else(|| no_such_wrong_opinion(outcome.wrong_opinions_total(), number, run)),
+            Subject::Crash(number) => {
+                crash(number).ok_or_else(|| no_such_incident(crashes.len() as u64, "crash", number, run))
+            }
+            Subject::First => wrong_opinion(1).or_else(|| crash(1)).ok_or_else(|| {
+                let help = "the columns `wrong_opinions` and `crashes` of runs.csv show which runs have any";
+                Error::invalid(format!("run {run} has no wrong opinions and no crashes")).with_help(help)
+            }),
+        }
+    }
+}
+
+fn no_such_wrong_opinion(total: u64, requested: usize, run: u32) -> Error {
+    if total <= MAX_WRONG_OPINIONS as u64 {
+        return no_such_incident(total, "wrong opinion", requested, run);
+    }
+    let reason = format!(
+        "run {run} has {total} wrong opinions, but only the first {MAX_WRONG_OPINIONS} can be explained"
+    );
+    Error::invalid(reason).with_help("use one of those; the others usually have the same causes")
+}
+
+fn no_such_incident(total: u64, what: &str, requested: usize, run: u32) -> Error {
+    let plural = if what == "crash" { "crashes" } else { "wrong opinions" };
+    let reason = match total {
+        0 => format!("run {run} has no {plural}"),
+        1 => format!("there is no {what} {requested}: run {run} has only one"),
+        _ => format!("there is no {what} {requested}: run {run} has {total} {plural}"),
+    };
+    let help = match total {
+        0 => "try another run; the table runs.csv shows which have any",
+        _ => "they are numbered from 1",
+    };
+    Error::invalid(reason).with_help(help)
+}

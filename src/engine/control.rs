@@ -1,0 +1,97 @@
+//! Reports the progress of runs, and stops them.
+
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU64};
+
+/// How far the simulations of a request are.
+#[derive(Clone, Copy, Debug, PartialEq, serde::Serialize)]
+#[non_exhaustive]
+pub struct Progress {
+    /// The share of the planned work that is done, from 0 to 1. It falls if more runs become necessary.
+    pub share_done: f64,
+    /// How many events have been simulated.
+    pub events: u64,
+}
+
+/// Receives the progress, and says whether to continue.
+pub(crate) type ProgressCallback = Arc<dyn Fn(Progress) -> ControlFlow<()> + Send + Sync>;
+
+/// Counts the progress of runs, and can stop them. Clones share the counters, and stop together.
+#[derive(Clone, Default)]
+pub struct RunControl {
+    counters: Arc<Counters>,
+    is_stopped: Arc<AtomicBool>,
+    callback: Option<ProgressCallback>,
+    /// The work of one run, in any unit.
+    pub(super) work: u64,
+    pub(super) no_fast_path: bool,
+}
+
+#[derive(Default)]
+struct Counters {
+    events: AtomicU64,
+    planned_work: AtomicU64,
+    /// A run counts in proportion to its simulated time.
+    done_work: AtomicU64,
+}
+
+impl RunControl {
+    /// The runs call `callback` from time to time.
+    pub(crate) fn new(callback: Option<ProgressCallback>) -> RunControl {
+        RunControl { callback, ..RunControl::default() }
+    }
+
+    /// Without the fast path, every message goes through the event queue. This is slower, and gives the same results.
+    pub fn with_fast_path(self, is_used: bool) -> RunControl {
+        RunControl { no_fast_path: !is_used, ..self }
+    }
+
+    /// The control of runs that each do this much work.
+    pub(crate) fn with_work(&self, work: u64) -> RunControl {
+        RunControl { work, ..self.clone() }
+    }
+
+    /// A control that stops with this one, or alone when `is_over` says so.
+    pub(crate) fn until(&self, is_over: impl Fn() -> bool + Send + Sync + 'static) -> RunControl {
+        let outer = self.clone();
+        let callback = move |_| match outer.must_stop() || is_over() {
+            true => ControlFlow::Break(()),
+            false => ControlFlow::Continue(()),
+        };
+        RunControl { is_stopped: Arc::default(), callback: Some(Arc::new(callback)), ..self.clone() }
+    }
+
+    /// Adds work that will be done.
+    pub(crate) fn plan(&self, work: u64) {
+        self.counters.planned_work.fetch_add(work, Relaxed);
+    }
+
+    /// Adds what a run has done.
+    pub(super) fn add(&self, events: u64, work: u64) {
+        self.counters.events.fetch_add(events, Relaxed);
+        self.counters.done_work.fetch_add(work, Relaxed);
+    }
+
+    /// What all runs have done so far.
+    pub(crate) fn progress(&self) -> Progress {
+        let Counters { events, planned_work, done_work } = &*self.counters;
+        let share_done = done_work.load(Relaxed) as f64 / planned_work.load(Relaxed).max(1) as f64;
+        Progress { share_done: share_done.min(1.0), events: events.load(Relaxed) }
+    }
+
+    /// Stops all runs.
+    pub(crate) fn stop(&self) {
+        self.is_stopped.store(true, Relaxed);
+    }
+
+    /// Reports the progress, and returns whether the runs must stop.
+    pub(crate) fn must_stop(&self) -> bool {
+        let callback = self.callback.as_ref().filter(|_| !self.is_stopped.load(Relaxed));
+        if callback.is_some_and(|callback| callback(self.progress()).is_break()) {
+            self.stop();
+        }
+        self.is_stopped.load(Relaxed)
+    }
+}

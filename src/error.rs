@@ -1,0 +1,136 @@
+//! The one error type of hbsim. An error says what is wrong, where, and what to write instead.
+
+mod diagnostic;
+
+use std::{fmt, io};
+
+use serde::Serialize;
+
+pub use diagnostic::Diagnostic;
+pub(crate) use diagnostic::{Diagnostics, SourceFile, SourceLocation, printable};
+
+/// Why a request has no answer.
+///
+/// It displays as the command line prints it after `error: `. An editor can underline each of its diagnostics:
+///
+/// ```
+/// use hbsim::{ErrorKind, Request, ScenarioInput, Session};
+///
+/// let text = "cluster.nodes = 'many'\ntopology.kind = 'swim'";
+/// let request = Request::Check { scenario: ScenarioInput::new("mine.toml", text) };
+///
+/// let error = Session::new().answer(&request).unwrap_err();
+///
+/// assert_eq!(error.kind(), ErrorKind::InvalidInput);
+/// assert_eq!(&text[error.diagnostics()[0].range().unwrap()], "'many'");
+/// ```
+#[derive(Clone, PartialEq, Eq, Serialize)]
+pub struct Error {
+    kind: ErrorKind,
+    diagnostics: Vec<Diagnostic>,
+    /// The name of the document, if these are all of its errors.
+    document: Option<String>,
+    /// A last line about all diagnostics.
+    context: Option<String>,
+}
+
+/// The kinds of errors. Each has its own exit code on the command line.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum ErrorKind {
+    /// The request, a scenario or a log is invalid.
+    InvalidInput,
+    /// A file cannot be read or written, or the machine has too little memory.
+    System,
+    /// Runs are missing.
+    Incomplete,
+    /// The user has cancelled the request.
+    Interrupted,
+}
+
+impl Error {
+    /// Its kind.
+    pub fn kind(&self) -> ErrorKind {
+        self.kind
+    }
+
+    /// Everything that is wrong, in the order of the input.
+    pub fn diagnostics(&self) -> &[Diagnostic] {
+        &self.diagnostics
+    }
+
+    pub(crate) fn new(kind: ErrorKind, reason: impl Into<String>) -> Error {
+        let diagnostic = Diagnostic { location: SourceLocation::Document, reason: reason.into(), help: None };
+        Error { kind, diagnostics: vec![diagnostic], document: None, context: None }
+    }
+
+    pub(crate) fn invalid(reason: impl Into<String>) -> Error {
+        Error::new(ErrorKind::InvalidInput, reason)
+    }
+
+    pub(crate) fn system(reason: impl Into<String>) -> Error {
+        Error::new(ErrorKind::System, reason)
+    }
+
+    pub(crate) fn interrupted() -> Error {
+        Error::new(ErrorKind::Interrupted, "interrupted; nothing was written")
+    }
+
+    /// All errors of the document `name`.
+    pub(crate) fn in_document(name: &str, diagnostics: Vec<Diagnostic>) -> Error {
+        Error { kind: ErrorKind::InvalidInput, diagnostics, document: Some(name.to_owned()), context: None }
+    }
+
+    /// An error in an option such as `--set a=1`.
+    pub(crate) fn in_argument(argument: &str, reason: impl Into<String>) -> Error {
+        let mut error = Error::invalid(reason);
+        error.diagnostics[0].location = SourceLocation::Argument(argument.into());
+        error
+    }
+
+    /// Adds what to write instead.
+    pub(crate) fn with_help(mut self, help: impl Into<String>) -> Error {
+        self.diagnostics[0].help = Some(help.into());
+        self
+    }
+
+    /// Adds a last line.
+    pub(crate) fn with_context(self, context: String) -> Error {
+        Error { context: Some(context), ..self }
+    }
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let text = match &self.document {
+            Some(name) => diagnostic::render_all(name, &self.diagnostics),
+            None => self.diagnostics[0].render_alone(),
+        };
+        f.write_str(text.strip_prefix("error: ").unwrap_or(&text))?;
+        self.context.iter().try_for_each(|context| write!(f, "\n{context}"))
+    }
+}
+
+impl fmt::Debug for Error {
+    /// The message, because this is what `unwrap` and `main` print.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}
+
+impl std::error::Error for Error {}
+
+impl From<io::Error> for Error {
+    fn from(error: io::Error) -> Error {
+        Error::system(error.to_string())
+    }
+}
+
+#[cfg(test)]
+impl From<Error> for String {
+    /// Tests compare errors as the command line prints them.
+    fn from(error: Error) -> String {
+        format!("error: {error}")
+    }
+}

@@ -1,0 +1,12 @@
+//! Keeps experiments on the disk: the folder of `--out`, the journal for `--resume`, and the parts of a sweep.
+
+mod parts;
+mod results;
+mod store;
+
+pub(crate) use parts::Parts;
+pub use results::StoredResults;
+pub(crate) use store::Store;
+
+/// The file with all runs in a folder of results.
+const RECORDS: &str = "records.part";
