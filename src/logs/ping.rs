@@ -4,18 +4,21 @@
 //! numbers and writes one line for each ping.
 
 use super::timestamp::DAY;
-use super::{Ping, PingLog, Position, Timestamp, after, leading_duration, leading_number};
+use super::{Ping, PingLog, Position, Timestamp, after, file_error, leading_duration, leading_number};
+use crate::config::FileError;
 use crate::units::range::TimeRange;
 
 /// Sequence numbers start again at 0 after this many.
 const SEQUENCE_NUMBERS: i64 = 65_536;
-/// Gaps are filled up to this many pings, so that a damaged log cannot use all memory.
+/// Lost pings need no line, so a damaged number could use all memory. A log may lose three days of pings in this way.
+const MAX_PINGS_WITHOUT_LINE: usize = 260_000;
+/// Later pings are skipped.
 const MAX_PINGS: usize = 10_000_000;
 /// Windows waits 4 s for a reply, and another second before the next ping.
 const SECONDS_PER_WINDOWS_LOSS: f64 = 5.0;
 
 /// Reads all pings. If `ping` was started several times, the parts follow each other without a gap.
-pub(super) fn read(file: &str, text: &str) -> PingLog {
+pub(super) fn read(file: &str, text: &str) -> Result<PingLog, FileError> {
     let is_numbered = text.lines().any(|line| sequence_number(line).is_some());
     let (mut log, mut session, mut damaged) = (PingLog::new(file), Session::default(), Vec::new());
     for (number, line) in (1..).zip(text.lines()) {
@@ -45,7 +48,16 @@ pub(super) fn read(file: &str, text: &str) -> PingLog {
         } else if !is_numbered && (round_trip.is_some() || is_windows_error(line)) {
             session.entries.push(entry);
         }
-        if log.entries.len() + session.entries.len() > MAX_PINGS {
+        let pings = log.entries.len() + session.entries.len();
+        if pings > number + MAX_PINGS_WITHOUT_LINE {
+            let reason = format!("has more than {MAX_PINGS_WITHOUT_LINE} lost pings up to line {number}");
+            return Err(file_error(
+                file,
+                &reason,
+                "check the numbers in this line, or leave out the time in which the host was down",
+            ));
+        }
+        if pings > MAX_PINGS {
             log.notes.push(format!("Skipped everything after line {number}: there are too many pings."));
             break;
         }
@@ -54,7 +66,7 @@ pub(super) fn read(file: &str, text: &str) -> PingLog {
     let times = || log.entries.iter().filter_map(|ping| ping.sent.time);
     log.period = times().next().zip(times().next_back()).map(|(from, until)| TimeRange { from, until });
     log.note_damaged(&damaged);
-    log
+    Ok(log)
 }
 
 /// The output of one `ping` command.
@@ -129,7 +141,7 @@ impl Session {
         let is_complete = self.has_heading && replies.count() == leading_number(rest)?.0 as usize;
         // One reply may still have been on its way when `ping` was stopped.
         if is_complete && sent > self.entries.len() + 1 {
-            self.add_losses_until(sent.min(MAX_PINGS), number);
+            self.add_losses_until(sent.min(number + MAX_PINGS_WITHOUT_LINE + 1), number);
         }
         Some(())
     }

@@ -112,10 +112,11 @@ fn period_of(machine: &[&Series]) -> Option<TimeRange<Timestamp>> {
 pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
     let (all, mut log, mut missing) = (read_series(file, text)?, PingLog::new(file), 0.0);
     let mut has_guessed = false;
+    let successes = all.iter().rev().filter(|series| series.name() == "probe_success");
+    let successes: BTreeMap<_, _> = successes.map(|series| (series.machine(), series)).collect();
     for series in select(&all, &["probe_icmp_duration_seconds", "probe_duration_seconds"], &mut log)?.concat()
     {
-        let success =
-            all.iter().find(|other| other.name() == "probe_success" && other.machine() == series.machine());
+        let success = successes.get(&series.machine()).copied();
         let failures = success.into_iter().flat_map(Series::samples).filter(|(_, value)| *value == 0.0);
         let failures = sorted(failures.map(|(time, _)| time));
         let timeout = probe_timeout(series).filter(|_| success.is_none() && series.label("phase").is_empty());

@@ -39,8 +39,11 @@ pub(crate) struct Ping {
 impl PingLog {
     /// Reads the output of `ping`, or the result of a Prometheus range query.
     pub(crate) fn read(file: &str, text: &str) -> Result<PingLog, FileError> {
-        let log =
-            if prometheus::is_result(text) { prometheus::pings(file, text)? } else { ping::read(file, text) };
+        let log = if prometheus::is_result(text) {
+            prometheus::pings(file, text)?
+        } else {
+            ping::read(file, text)?
+        };
         if log.round_trips().next().is_none() {
             let help = "expected lines such as: 64 bytes from 192.0.2.1: icmp_seq=1 ttl=57 time=12.3 ms";
             return Err(file_error(file, "holds no replies of a ping", help));

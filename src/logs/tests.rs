@@ -220,3 +220,13 @@ fn dates_keep_their_time_zone() {
 fn logs_of_powershell_are_decoded() {
     assert_eq!(decode(b"\xff\xfeo\0k\0"), "ok");
 }
+
+#[test]
+fn a_few_lines_cannot_stand_for_millions_of_pings() {
+    let statistics = format!("PING h (h) 56 bytes\n{}9999999 packets transmitted, 1 received", reply(1, 1));
+    let jumps = (0..300).map(|number| reply(2 + number * 30_000, 1)).collect();
+    for (text, line) in [(statistics, 3), (jumps, 10)] {
+        let error = PingLog::read("log", &text).expect_err("it is damaged");
+        assert_eq!(error.reason, format!("log has more than 260000 lost pings up to line {line}"));
+    }
+}

@@ -2,6 +2,9 @@
 
 use std::fmt;
 
+use jiff::civil::DateTime;
+use jiff::tz::Offset;
+
 use super::leading_number;
 use crate::error::{Error, printable};
 
@@ -36,15 +39,10 @@ impl Timestamp {
         let (minute, rest) = leading_number(rest.strip_prefix(':')?)?;
         let (second, rest) = rest.strip_prefix(':').and_then(leading_number).unwrap_or((0.0, rest));
         let (offset, rest) = leading_zone(rest).unwrap_or((offset, rest));
-        let (year, month, day) = (year as u32, month as u32, day as u32);
-        let is_date = (1970..2286).contains(&year)
-            && (1..=12).contains(&month)
-            && (1..=days_in_month(year, month)).contains(&day);
-        (is_date && hour < 24.0 && minute < 60.0 && second < 61.0).then(|| {
-            let months: u32 = (1..month).map(|month| days_in_month(year, month)).sum();
-            let days = f64::from(days_before(year) + months + day - 1);
-            (Timestamp { unix: days * DAY + hour * 3600.0 + minute * 60.0 + second - offset, offset }, rest)
-        })
+        let local =
+            DateTime::new(year as i16, month as i8, day as i8, hour as i8, minute as i8, 0, 0).ok()?;
+        let unix = Offset::UTC.to_timestamp(local).ok()?.as_second() as f64 + second - offset;
+        ((1970..2286).contains(&local.year()) && second < 61.0).then_some((Timestamp { unix, offset }, rest))
     }
 
     /// Reads a time from the command line.
@@ -61,22 +59,20 @@ impl Timestamp {
         Timestamp { unix: self.unix + seconds, ..self }
     }
 
+    /// The date and the time in its own zone, in whole seconds.
+    fn local(self) -> DateTime {
+        let time = jiff::Timestamp::from_second((self.unix + self.offset).max(0.0) as i64);
+        Offset::UTC.to_datetime(time.unwrap_or(jiff::Timestamp::MAX))
+    }
+
     /// The date: `2024-05-17`.
     pub(crate) fn date(self) -> String {
-        let days = ((self.unix + self.offset) / DAY) as u32;
-        let year = (1970..9999).find(|year| days_before(year + 1) > days).unwrap_or(9999);
-        let (mut month, mut day) = (1, days - days_before(year));
-        while month < 12 && day >= days_in_month(year, month) {
-            day -= days_in_month(year, month);
-            month += 1;
-        }
-        format!("{year}-{month:02}-{:02}", day + 1)
+        self.local().date().to_string()
     }
 
     /// The time of day: `03:02:10`.
     pub(crate) fn time_of_day(self) -> String {
-        let seconds = (self.unix + self.offset) as u64;
-        format!("{:02}:{:02}:{:02}", seconds / 3600 % 24, seconds / 60 % 60, seconds % 60)
+        self.local().time().to_string()
     }
 
     /// The time zone: `UTC`, `+02:00`.
@@ -105,19 +101,4 @@ fn leading_zone(text: &str) -> Option<(f64, &str)> {
     let (minutes, rest) = rest.trim_start_matches(':').split_at_checked(2)?;
     let seconds = f64::from(hours.parse::<u32>().ok()? * 3600 + minutes.parse::<u32>().ok()? * 60);
     Some((if text.starts_with('-') { -seconds } else { seconds }, rest))
-}
-
-/// The days from 1970 until a year begins.
-fn days_before(year: u32) -> u32 {
-    let leap_years_until = |year: u32| year / 4 - year / 100 + year / 400;
-    365 * (year - 1970) + leap_years_until(year - 1) - leap_years_until(1969)
-}
-
-fn days_in_month(year: u32, month: u32) -> u32 {
-    match month {
-        2 if days_before(year + 1) - days_before(year) == 366 => 29,
-        2 => 28,
-        4 | 6 | 9 | 11 => 30,
-        _ => 31,
-    }
 }
