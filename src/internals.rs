@@ -20,7 +20,7 @@ pub use crate::report::chart::{
     NodeCondition, NumberAxis, OpinionPeriod, ScatterPoint, StackedBar, VerticalLine,
 };
 pub use crate::report::{Block, ReportTable, Section};
-pub use crate::runner::{Journal, ScenarioRunner, is_plausible, run_together};
+pub use crate::runner::{Journal, ScenarioRunner, encode_block, is_plausible, run_together};
 pub use crate::scenario::{Scenario, built_in};
 pub use crate::statistics::ComparisonEstimate;
 pub use crate::statistics::special::clopper_pearson;

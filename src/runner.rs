@@ -15,7 +15,7 @@ mod shard;
 pub(crate) use cell_result::CellResult;
 pub(crate) use cost::RunCost;
 pub(crate) use execute::Runner;
-pub use journal::Journal;
+pub use journal::{Journal, encode_block};
 pub(crate) use journal::{JournalHeader, RunId};
 pub(crate) use memory::available_memory;
 pub(crate) use plan::{Plan, WorkUnit};

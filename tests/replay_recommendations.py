@@ -78,7 +78,9 @@ def ping_log(case, chance):
             round_trip = arrived - sent + LATENCY * chance.lognormvariate(0, 0.3)
             lines.append(f"64 bytes from 10.0.0.2: icmp_seq={number} ttl=64 time={1000 * round_trip:.3f} ms")
     received, total = len(lines) - 1, 1000 * (count - 1) * PING_INTERVAL
-    lines.append(f"{count} packets transmitted, {received} received, {1 - received / count:.1%} packet loss, time {total:.0f}ms")
+    lines.append(
+        f"{count} packets transmitted, {received} received, {1 - received / count:.1%} packet loss, time {total:.0f}ms"
+    )
     return "\n".join(lines) + "\n"
 
 
@@ -107,7 +109,9 @@ def false_positives(case, interval, timeout):
         for number in numbers:
             arrived, arrives = heartbeats[number]
             following = (heartbeats[number + later] for later in range(1, ahead + 1))
-            in_log += arrives * math.prod(1 - chance for time, chance in following if time <= arrived + timeout) / PHASES
+            in_log += (
+                arrives * math.prod(1 - chance for time, chance in following if time <= arrived + timeout) / PHASES
+            )
     return in_log * NODES * MONTH / case.seconds
 
 

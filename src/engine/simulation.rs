@@ -125,7 +125,7 @@ fn failure_detector<D: Detector>(
     let Run { cluster, network, random_streams, count_from, .. } = *run;
     let scorer = Scorer::new(cluster, properties, count_from);
     let channels = (network.channel_count(), network.required_channels);
-    let mut detector = FailureDetector::new(&settings, cluster, properties, channels, random_streams, scorer);
+    let mut detector = FailureDetector::new(settings, cluster, properties, channels, random_streams, scorer);
     detector.id = id;
     detector
 }

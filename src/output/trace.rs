@@ -15,7 +15,6 @@ use crate::units::range::TimeRange;
 use crate::units::time::Time;
 
 /// The events of a run, and where they come from.
-#[derive(Clone, Copy)]
 pub(crate) struct Trace<'a> {
     /// The scenario.
     pub scenario: &'a Scenario,

@@ -301,7 +301,7 @@ fn encode_header(experiment: &impl JournalHeader, shard: Shard) -> Result<(Vec<u
 }
 
 /// A block: the length of its content, the checksum, and the content. Also returns the checksum.
-fn encode_block(content: &[u8], seed: u32) -> (Vec<u8>, u32) {
+pub fn encode_block(content: &[u8], seed: u32) -> (Vec<u8>, u32) {
     let checksum = checksum_of(content, seed);
     let length = content.len() as u32;
     ([&length.to_le_bytes(), &checksum.to_le_bytes(), content].concat(), checksum)

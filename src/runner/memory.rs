@@ -55,35 +55,35 @@ mod tests {
 
     #[test]
     fn the_smallest_limit_counts() {
-        let root = std::env::temp_dir().join(format!("hbsim-memory-{}", std::process::id()));
+        let folder = tempfile::tempdir().expect("a folder");
+        let root = folder.path();
         let write = |path: &str, text: &str| {
             let path = root.join(path);
             fs::create_dir_all(path.parent().expect("a folder")).expect("the folder can be created");
             fs::write(path, text).expect("the file can be written");
         };
-        assert_eq!(available_memory_in(&root), 4e9, "nothing is known");
+        assert_eq!(available_memory_in(root), 4e9, "nothing is known");
         write("proc/meminfo", "MemTotal: 9000000 kB\nMemAvailable:    8000000 kB\n");
         write(
             "proc/self/limits",
             "Max address space         unlimited            unlimited            bytes\n",
         );
         write("proc/self/status", "VmSize:\t   10000 kB\n");
-        assert_eq!(available_memory_in(&root), 8_000_000.0 * 1024.0);
+        assert_eq!(available_memory_in(root), 8_000_000.0 * 1024.0);
         write("proc/self/cgroup", "5:cpu:/\n4:memory:/job/step\n0::/\n");
         write("sys/fs/cgroup/memory/job/step/memory.limit_in_bytes", "9223372036854771712\n");
         write("sys/fs/cgroup/memory/job/step/memory.usage_in_bytes", "1000\n");
         write("sys/fs/cgroup/memory/job/memory.limit_in_bytes", "2000000000\n");
         write("sys/fs/cgroup/memory/job/memory.usage_in_bytes", "500000000\n");
         write("sys/fs/cgroup/memory/job/memory.stat", "total_inactive_file 100000000\n");
-        assert_eq!(available_memory_in(&root), 1.6e9);
+        assert_eq!(available_memory_in(root), 1.6e9);
         write("sys/fs/cgroup/memory.max", "1000000000\n");
         write("sys/fs/cgroup/memory.current", "200000000\n");
-        assert_eq!(available_memory_in(&root), 8e8);
+        assert_eq!(available_memory_in(root), 8e8);
         write(
             "proc/self/limits",
             "Max address space         100000000            unlimited            bytes\n",
         );
-        assert_eq!(available_memory_in(&root), 1e8 - 10_000.0 * 1024.0);
-        fs::remove_dir_all(root).expect("the folder can be removed");
+        assert_eq!(available_memory_in(root), 1e8 - 10_000.0 * 1024.0);
     }
 }

@@ -1,7 +1,7 @@
 //! The tables of keys in `docs/scenario.md` follow from the declarations.
 //!
 //! A comment such as `<!-- keys: Chen -->` names the declared types whose keys the table below it lists. To update all
-//! tables, run `HBSIM_REWRITE_GOLDEN=1 cargo test --lib manual`.
+//! tables, run `SNAPSHOTS=overwrite cargo test --lib manual`.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -107,12 +107,7 @@ fn updated(manual: &str) -> String {
 fn the_tables_of_the_manual_are_up_to_date() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/scenario.md");
     let manual = std::fs::read_to_string(&path).expect("the manual can be read");
-    let updated = updated(&manual);
-    if std::env::var_os("HBSIM_REWRITE_GOLDEN").is_some_and(|value| value == "1") {
-        std::fs::write(&path, updated).expect("the manual can be written");
-    } else {
-        assert!(manual == updated, "run HBSIM_REWRITE_GOLDEN=1 cargo test --lib manual");
-    }
+    snapbox::assert_data_eq!(updated(&manual), snapbox::Data::read_from(&path, None).raw());
 }
 
 /// Everything that follows from the declaration of a detector.

@@ -162,7 +162,7 @@ impl Tuner {
         let mut trial = self.choose()?;
         let current = &self.settings.current;
         if detection::has_formula(current) && !self.needs_own_faults() {
-            return Ok(self.explain(&trial, self.candidate(&trial, &self.disturbances))?);
+            return self.explain(&trial, self.candidate(&trial, &self.disturbances));
         }
         // Each simulation corrects the formula for the next choice.
         let mut simulated: Vec<(Rc<Trial>, Candidate, f64)> = Vec::new();
@@ -197,7 +197,7 @@ impl Tuner {
         });
         let (trial, chosen, correction) = simulated.swap_remove(0);
         self.correction = correction;
-        Ok(self.explain(&trial, chosen)?)
+        self.explain(&trial, chosen)
     }
 
     fn detection_goal(&self) -> DetectionGoal {

@@ -24,7 +24,7 @@
 //! in only one of its combinations.
 //!
 //! `tests/data/bad/messages.txt` contains complete messages, each below the name of its case. To add one, write `== NAME`
-//! at the end of the file and run the tests with `HBSIM_REWRITE_GOLDEN=1`.
+//! at the end of the file and run the tests with `SNAPSHOTS=overwrite`.
 
 mod command_line;
 mod generated;
@@ -50,7 +50,7 @@ const FOLDER: &str = "tests/data/bad";
 type Message = (Option<(usize, usize)>, String);
 
 /// All scenarios of `tests/data/bad` by the names of their cases.
-pub(crate) fn cases() -> BTreeMap<String, String> {
+fn cases() -> BTreeMap<String, String> {
     let mut cases = BTreeMap::new();
     for entry in fs::read_dir(project().join(FOLDER)).expect("the folder can be read") {
         let path = entry.expect("the folder can be read").path();

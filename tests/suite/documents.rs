@@ -16,7 +16,7 @@
 //! A shell runs each command, and `cargo run --release -- …` is `hbsim …`. Each code block has its own folder, see
 //! `command_folder.rs`. `NOT_RUN` lists commands that are not run.
 //!
-//! `HBSIM_REWRITE_PAGES=1 cargo test --release documents` writes the current output into the documents, and omits what was
+//! `SNAPSHOTS=overwrite cargo test --release documents` writes the current output into the documents, and omits what was
 //! omitted before. If a command has no output yet, all of it is written.
 
 mod code_block;
@@ -32,6 +32,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use code_block::{CodeBlock, Command, Page};
 use command_folder::{CommandFolder, OutputCache};
 
+use crate::golden::is_rewriting;
 use crate::program::{hbsim, project};
 
 /// The start of each command that is not run, and the reason.
@@ -50,7 +51,7 @@ const NOT_RUN: [(&str, &str); 18] = [
     ("hbsim run first --set topology.kind=pull --set 'faults=[{kind=\"deaf\"", "contributing.rs runs it"),
     ("hbsim run first --set 'network.latency={kind=\"detour\"", "contributing.rs runs it"),
     ("cargo test", "runs this test"),
-    ("HBSIM_REWRITE_", "changes stored results"),
+    ("SNAPSHOTS=", "changes stored results"),
     ("cargo run --release --manifest-path benches/", "takes minutes; a step of .ci/nightly"),
     ("ping ", "takes an hour and needs a network"),
     ("results/", "studies.rs runs the commands that write there"),
@@ -202,11 +203,6 @@ fn test_session(
     (errors, current)
 }
 
-/// Whether the current output is written into the documents instead of being compared.
-fn is_rewriting() -> bool {
-    std::env::var_os("HBSIM_REWRITE_PAGES").is_some_and(|value| value == "1")
-}
-
 /// Processes all items on several threads, and returns the results in order.
 fn in_parallel<T: Sync, R: Send>(items: &[T], process: impl Fn(usize, &T) -> R + Sync) -> Vec<R> {
     let next = AtomicUsize::new(0);
@@ -261,7 +257,7 @@ fn test_documentation(selection: Selection) {
     assert!(
         errors.is_empty(),
         "{}\n{} command(s) do not work as the documentation shows. To accept the current output: \
-         HBSIM_REWRITE_PAGES=1 cargo test --release documents",
+         SNAPSHOTS=overwrite cargo test --release documents",
         errors.join("\n\n"),
         errors.len()
     );

@@ -1,9 +1,12 @@
 //! The result of each built-in scenario is stored in `tests/data/golden/`. Any changed digit makes a test fail.
 //!
-//! If a change is intended, run `HBSIM_REWRITE_GOLDEN=1 cargo test --release` and read the diff.
+//! If a change is intended, run `SNAPSHOTS=overwrite cargo test --release` and read the diff.
 
 use std::fs;
 use std::path::Path;
+
+use snapbox::assert::{Action, DEFAULT_ACTION_ENV};
+use snapbox::{Assert, Data};
 
 use crate::csv_table::CsvTable;
 use crate::program::{hbsim, project, scratch, utf8};
@@ -31,7 +34,7 @@ pub(crate) fn sweeps() -> Vec<String> {
 }
 
 /// The names of all files with an extension in a folder and its subfolders.
-fn files_in(folder: &Path, extension: &str, prefix: &str) -> Vec<String> {
+pub(crate) fn files_in(folder: &Path, extension: &str, prefix: &str) -> Vec<String> {
     let mut names = Vec::new();
     for entry in fs::read_dir(folder).expect("the folder can be read") {
         let path = entry.expect("the folder can be read").path();
@@ -45,29 +48,32 @@ fn files_in(folder: &Path, extension: &str, prefix: &str) -> Vec<String> {
     names
 }
 
-/// Whether stored results are replaced instead of compared.
-pub(crate) fn is_rewriting() -> bool {
-    std::env::var_os("HBSIM_REWRITE_GOLDEN").is_some_and(|value| value == "1")
+fn snapshots() -> Assert {
+    Assert::new().action_env(DEFAULT_ACTION_ENV)
 }
 
-/// The difference between `text` and the stored file `path`, if any. With `HBSIM_REWRITE_GOLDEN=1`, `text` is
+/// Whether stored results are replaced instead of compared.
+pub(crate) fn is_rewriting() -> bool {
+    snapshots().selected_action() == Action::Overwrite
+}
+
+/// The difference between `text` and the stored file `path`, if any. With `SNAPSHOTS=overwrite`, `text` is
 /// stored instead.
 pub(crate) fn difference(path: &Path, text: &str) -> Option<String> {
-    if is_rewriting() {
-        fs::create_dir_all(path.parent().expect("a folder")).expect("the folder can be created");
-        fs::write(path, text).expect("the file can be written");
-        return None;
-    }
-    let stored = fs::read_to_string(path).unwrap_or_default();
-    let name = path.strip_prefix(project()).unwrap_or(path).display();
-    (stored != text).then(|| format!("--- {name}\n{stored}--- now\n{text}"))
+    let stored = Data::read_from(path, None).raw();
+    snapshots().try_eq(Some(&"now"), text.into(), stored).err().map(|error| error.to_string())
+}
+
+/// Fails unless a stored file has this text.
+pub(crate) fn assert_stored(path: &Path, text: &str) {
+    must_all_agree(difference(path, text).as_slice());
 }
 
 /// Fails if there are differences, and says how to accept them.
 pub(crate) fn must_all_agree(differences: &[String]) {
     assert!(
         differences.is_empty(),
-        "{}\n{} stored file(s) differ. To accept the changes: HBSIM_REWRITE_GOLDEN=1 cargo test --release",
+        "{}\n{} stored file(s) differ. To accept the changes: SNAPSHOTS=overwrite cargo test --release",
         differences.join("\n"),
         differences.len()
     );

@@ -13,6 +13,7 @@ mod documents;
 mod fast_path;
 mod golden;
 mod known_answers;
+mod layers;
 mod library;
 mod metrics;
 mod program;

@@ -1,6 +1,6 @@
 //! The recommendations of `hbsim tune` hold when they are simulated.
 //!
-//! `HBSIM_REWRITE_PAGES=1 cargo test --release recommendations -- --ignored` writes the table in `docs/recommendations.md`.
+//! `SNAPSHOTS=overwrite cargo test --release recommendations -- --ignored` writes the table in `docs/recommendations.md`.
 
 use std::fs;
 
@@ -8,6 +8,7 @@ use hbsim::internals::{Bounds, built_in, round_to_two_digits, short_number};
 use hbsim::{ConditionsInput, InputFile, Metric, ScenarioInput, Span};
 use serde_json::Value;
 
+use crate::golden::assert_stored;
 use crate::library::summary_with;
 use crate::program::{hbsim, hbsim_with_input, project};
 
@@ -167,9 +168,6 @@ fn recommendations_meet_their_goals_in_all_built_in_conditions() {
     assert!(missed.is_empty(), "{missed}");
     let path = project().join("docs/recommendations.md");
     let page = fs::read_to_string(&path).expect("the document");
-    let (text, stored) = page.rsplit_once("---:|\n").expect("the document ends with the table");
-    if std::env::var_os("HBSIM_REWRITE_PAGES").is_some() {
-        return fs::write(path, format!("{text}---:|\n{table}")).expect("the document can be written");
-    }
-    assert_eq!(stored, table);
+    let (text, _) = page.rsplit_once("---:|\n").expect("the document ends with the table");
+    assert_stored(&path, &format!("{text}---:|\n{table}"));
 }

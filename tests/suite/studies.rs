@@ -3,12 +3,13 @@
 //! `results/README.md` contains the commands of the studies. `results/lessons` contains the tables for the notebooks, each
 //! folder with its command.
 //!
-//! If a change is intended, run `HBSIM_REWRITE_STUDIES=1 cargo test --release studies -- --include-ignored` and read the
+//! If a change is intended, run `SNAPSHOTS=overwrite cargo test --release studies -- --include-ignored` and read the
 //! diff.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use crate::golden::{difference, is_rewriting};
 use crate::program::{hbsim, hbsim_ok, project, scratch, utf8};
 
 /// The file with the command of a notebook's tables.
@@ -55,16 +56,16 @@ fn files_in(folder: &Path) -> Vec<String> {
     names
 }
 
-/// Whether the results are published again instead of being compared.
-fn is_rewriting() -> bool {
-    std::env::var_os("HBSIM_REWRITE_STUDIES").is_some_and(|value| value == "1")
+/// How a published file differs from a new one.
+fn difference_of_files(published: &Path, current: &Path) -> Option<String> {
+    difference(published, &fs::read_to_string(current).unwrap_or_default())
 }
 
 #[track_caller]
 fn assert_none_outdated(outdated: &[String]) {
     assert!(
         outdated.is_empty(),
-        "{}\nTo accept the changes: HBSIM_REWRITE_STUDIES=1 cargo test --release studies -- --include-ignored. Then check whether \
+        "{}\nTo accept the changes: SNAPSHOTS=overwrite cargo test --release studies -- --include-ignored. Then check whether \
          results/README.md and the notebooks are still correct",
         outdated.join("\n")
     );
@@ -84,17 +85,12 @@ fn studies_are_up_to_date() {
         let files = files_in(&current);
         if is_rewriting() {
             let _ = fs::remove_dir_all(&published);
-            for file in &files {
-                let target = published.join(file);
-                fs::create_dir_all(target.parent().expect("a folder")).expect("the folder can be created");
-                fs::copy(current.join(file), target).expect("the file can be copied");
-            }
         }
-        let is_outdated =
-            |file: &&String| fs::read(published.join(file)).ok() != fs::read(current.join(file)).ok();
+        outdated.extend(
+            files.iter().filter_map(|file| difference_of_files(&published.join(file), &current.join(file))),
+        );
         let deleted = files_in(&published).into_iter().filter(|file| !files.contains(file));
-        let changed: Vec<String> = files.iter().filter(is_outdated).cloned().chain(deleted).collect();
-        outdated.extend(changed.iter().map(|file| format!("results/{name}/{file}: `{command}`")));
+        outdated.extend(deleted.map(|file| format!("`{command}` does not write {file}")));
     }
     assert_none_outdated(&outdated);
 }
@@ -164,13 +160,7 @@ fn tables_for_the_notebooks_are_up_to_date() {
         }
         // Only the files that a notebook reads are published.
         for file in files_in(&published).into_iter().filter(|name| name != COMMAND) {
-            if fs::read(published.join(&file)).ok() != fs::read(current.join(&file)).ok() {
-                if is_rewriting() {
-                    fs::copy(current.join(&file), published.join(&file)).expect("the file can be copied");
-                } else {
-                    outdated.push(format!("{}: `{}`", published.join(&file).display(), command.trim()));
-                }
-            }
+            outdated.extend(difference_of_files(&published.join(&file), &current.join(&file)));
         }
     }
     assert_none_outdated(&outdated);

@@ -1,7 +1,7 @@
 //! The detection times of the presets in `scenarios/systems/`, compared with what the rules of each system
 //! imply.
 //!
-//! The figures are in `tests/data/known-answers/systems-*.csv`. `HBSIM_REWRITE_GOLDEN=1` writes these files again.
+//! The figures are in `tests/data/known-answers/systems-*.csv`. `SNAPSHOTS=overwrite` writes these files again.
 
 use std::fmt::Write as _;
 use std::fs;

@@ -1,31 +1,13 @@
 //! Errors in files of durations name the line.
 
 use std::fs;
-use std::path::PathBuf;
 
 use super::read_in;
 use crate::engine::traits::Latency;
 
-/// A temporary folder, deleted after the test.
-struct Folder(PathBuf);
-
-impl Folder {
-    fn new(name: &str) -> Folder {
-        let path = std::env::temp_dir().join(format!("hbsim-latencies-{name}-{}", std::process::id()));
-        fs::create_dir_all(&path).unwrap();
-        Folder(path)
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
-    }
-}
-
 #[test]
 fn errors_name_the_line() {
-    let folder = Folder::new("wrong");
+    let folder = tempfile::tempdir().unwrap();
     for (bytes, unit, reason, help) in [
         (&b""[..], "", "durations.txt holds no durations", "write one duration per line, such as 12.3ms"),
         (b"# only\n\n", "", "durations.txt holds no durations", "write one duration per line"),
@@ -65,12 +47,12 @@ fn errors_name_the_line() {
             "it can be \"ns\", \"us\", \"ms\", \"s\"",
         ),
     ] {
-        fs::write(folder.0.join("durations.txt"), bytes).unwrap();
+        fs::write(folder.path().join("durations.txt"), bytes).unwrap();
         let mut keys = "kind = \"empirical\"\nfile = \"durations.txt\"\n".to_owned();
         if !unit.is_empty() {
             keys += &format!("unit = \"{unit}\"\n");
         }
-        let page = read_in(&folder.0, &keys).expect_err(reason);
+        let page = read_in(folder.path(), &keys).expect_err(reason);
         assert!(page.contains(reason) && page.contains(help), "expected {reason} … {help} in\n{page}");
         assert!(page.contains("1 error in"), "one error is reported once\n{page}");
     }
@@ -78,9 +60,9 @@ fn errors_name_the_line() {
 
 #[test]
 fn missing_and_huge_files_are_refused() {
-    let folder = Folder::new("refused");
-    fs::create_dir_all(folder.0.join("sub")).unwrap();
-    let huge = fs::File::create(folder.0.join("huge.txt")).unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    fs::create_dir_all(folder.path().join("sub")).unwrap();
+    let huge = fs::File::create(folder.path().join("huge.txt")).unwrap();
     huge.set_len((64 << 20) + 1).unwrap();
     for (file, reason) in [
         ("none.txt", "there is no file none.txt"),
@@ -89,14 +71,15 @@ fn missing_and_huge_files_are_refused() {
         ("huge.txt", "huge.txt is larger than 64 MiB"),
         ("a\\u0000b", "a\\0b cannot be read"),
     ] {
-        let page = read_in(&folder.0, &format!("kind = \"empirical\"\nfile = \"{file}\"")).expect_err(reason);
+        let page =
+            read_in(folder.path(), &format!("kind = \"empirical\"\nfile = \"{file}\"")).expect_err(reason);
         assert!(page.contains(reason), "expected {reason} in\n{page}");
     }
 }
 
 #[test]
 fn files_from_all_systems_are_read() {
-    let folder = Folder::new("right");
+    let folder = tempfile::tempdir().unwrap();
     for (bytes, unit, mean) in [
         (&b"\xef\xbb\xbf1ms\r\n3ms\r\n"[..], "", 0.002),
         (b"1ms", "", 0.001),
@@ -105,10 +88,11 @@ fn files_from_all_systems_are_read() {
         (b"+1\n2.5e-1\n", "us", 0.625e-6),
         (b"0.1234567890123456789\n", "s", 0.123_456_789),
     ] {
-        fs::write(folder.0.join("durations.txt"), bytes).unwrap();
+        fs::write(folder.path().join("durations.txt"), bytes).unwrap();
         let unit = if unit.is_empty() { String::new() } else { format!("unit = \"{unit}\"") };
         let distribution =
-            read_in(&folder.0, &format!("kind = \"empirical\"\nfile = \"durations.txt\"\n{unit}")).unwrap();
+            read_in(folder.path(), &format!("kind = \"empirical\"\nfile = \"durations.txt\"\n{unit}"))
+                .unwrap();
         assert!(
             (distribution.mean() - mean).abs() <= 1e-12 * mean,
             "{distribution}: mean {}",

@@ -39,10 +39,8 @@ fn check_estimates_the_cost_and_writes_no_files() {
 
 #[test]
 fn check_names_the_source_of_measured_latencies() {
-    for (set, words) in [("seed=1", "empirical, half of 177 round trips from measured/ping.log")] {
-        let report = hbsim_ok(&["check", "measured-network", "--set", set]).stdout;
-        assert!(report.contains(words), "{report}");
-    }
+    let report = hbsim_ok(&["check", "measured-network"]).stdout;
+    assert!(report.contains("empirical, half of 177 round trips from measured/ping.log"), "{report}");
 }
 
 #[test]

@@ -1,11 +1,9 @@
 //! One table of known answers and simulated values.
 
-use std::fmt::Write as _;
-use std::fs;
-
 use hbsim::internals::clopper_pearson;
 
 use super::calculations::random::mean_and_error;
+use crate::golden::assert_stored;
 use crate::program::project;
 
 /// Known answers are given with seven digits.
@@ -142,49 +140,16 @@ impl AnswerTable {
     }
 
     /// Fails if a known answer is out of range, or if the committed table has other figures.
-    /// `HBSIM_REWRITE_GOLDEN=1` writes the table.
+    /// `SNAPSHOTS=overwrite` writes the table.
     pub(super) fn close(self) {
         self.must_agree();
-        if rewrites() {
-            fs::write(self.path(), &self.lines).expect("the table can be written");
-        }
-        let committed = fs::read_to_string(self.path()).unwrap_or_default();
-        let outdated = lines_without(&committed, &self.lines);
-        assert!(
-            committed == self.lines,
-            "{}",
-            self.difference(&outdated, &lines_without(&self.lines, &committed))
-        );
-    }
-
-    fn path(&self) -> std::path::PathBuf {
-        project().join(format!("tests/data/known-answers/{}.csv", self.table))
+        assert_stored(&project().join(format!("tests/data/known-answers/{}.csv", self.table)), &self.lines);
     }
 
     fn must_agree(&self) {
         let wrong = self.disagreements.concat();
         assert!(wrong.is_empty(), "{}: the known answer is not between low and high:\n{wrong}", self.table);
     }
-
-    fn difference(&self, outdated: &str, new: &str) -> String {
-        let path = format!("tests/data/known-answers/{}.csv", self.table);
-        format!(
-            "{path} has other figures.\n--- {path}\n{outdated}+++ now\n{new}To accept them: HBSIM_REWRITE_GOLDEN=1"
-        )
-    }
-}
-
-fn rewrites() -> bool {
-    std::env::var_os("HBSIM_REWRITE_GOLDEN").is_some_and(|value| value == "1")
-}
-
-/// The lines of `text` that are not in `other`.
-fn lines_without(text: &str, other: &str) -> String {
-    let mut lines = String::new();
-    for line in text.lines().filter(|line| !other.lines().any(|known| known == *line)) {
-        let _ = writeln!(lines, "{line}");
-    }
-    lines
 }
 
 /// A text as a CSV cell.

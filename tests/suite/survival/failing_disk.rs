@@ -30,7 +30,7 @@ detector.timeout = ["5s", "9s"]
 /// Compiles the library. `None` if that is not possible.
 pub(super) fn compile_library() -> Option<PathBuf> {
     if !cfg!(all(target_os = "linux", target_env = "gnu")) {
-        println!("skipped: needs Linux with glibc");
+        report_skip("needs Linux with glibc");
         return None;
     }
     // Each test has its own library, because tests run at the same time.
@@ -45,7 +45,7 @@ pub(super) fn compile_library() -> Option<PathBuf> {
     if status.is_ok_and(|status| status.success()) {
         return Some(library);
     }
-    println!("skipped: there is no C compiler `cc`");
+    report_skip("there is no C compiler `cc`");
     None
 }
 
@@ -245,7 +245,7 @@ fn finished_runs_are_kept_on_a_full_disk() {
         output.is_ok_and(|output| output.status.success())
     };
     if !mount("size=8k") {
-        println!("skipped: no disk can be mounted here");
+        report_skip("no disk can be mounted here");
         return;
     }
     // No assertion fails before the disk is unmounted.
@@ -262,4 +262,9 @@ fn finished_runs_are_kept_on_a_full_disk() {
     assert!(is_larger && runs > 0, "{runs} runs");
     assert_eq!(resumed.code, Some(0), "{}", resumed.stderr);
     assert_same_files(&results.expect("the results"), &expected, "resumed on a larger disk");
+}
+
+/// Unlike `println!`, this is not captured, so that `.ci/nightly` sees it.
+fn report_skip(reason: &str) {
+    let _ = std::io::Write::write_fmt(&mut std::io::stderr(), format_args!("skipped: {reason}\n"));
 }

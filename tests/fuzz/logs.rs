@@ -1,0 +1,27 @@
+//! A log is either rejected, or it gives valid conditions.
+
+#![no_main]
+
+use hbsim::{ConditionsInput, InputFile, Request, ScenarioInput};
+use hbsim_fuzz::{show, small_session};
+
+const SCENARIO: &str =
+    "duration = '10s'\ncluster.nodes = 1\ntopology.kind = 'centralized'\ndetector.kind = 'misses'";
+
+libfuzzer_sys::fuzz_target!(|text: &str| {
+    let log = InputFile::new("fuzz.log", text);
+    for (ping, gc) in [(Some(&log), None), (None, Some(&log)), (Some(&log), Some(&log))] {
+        let Ok(conditions) = ConditionsInput::from_logs(ping, gc) else { continue };
+        let scenario = ScenarioInput { replications: Some(1), ..ScenarioInput::new("small", SCENARIO) };
+        let measured = ScenarioInput { conditions: Some(conditions), ..scenario.clone() };
+        small_session().answer(&Request::Check { scenario: measured }).expect("the conditions are valid");
+        show(small_session().answer(&Request::Incident {
+            scenario,
+            at: "03:02".to_owned(),
+            ping: ping.cloned(),
+            gc: gc.cloned(),
+            ping_start: None,
+            gc_start: None,
+        }));
+    }
+});

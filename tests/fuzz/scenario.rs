@@ -1,0 +1,29 @@
+//! Any text gives a report, or errors that point into the text.
+
+#![no_main]
+
+use hbsim::internals::{Document, Sweep};
+use hbsim::{Request, ScenarioInput};
+use hbsim_fuzz::{show, small_session};
+
+/// All cells are read before a sweep starts, which rightly takes long for millions.
+const MAX_CELLS: u64 = 50;
+
+libfuzzer_sys::fuzz_target!(|text: &str| {
+    let scenario = ScenarioInput { replications: Some(1), ..ScenarioInput::new("fuzz.toml", text) };
+    let sweep =
+        Document::parse("fuzz.toml", text).and_then(|mut document| Sweep::extract(&mut document, &[], &[]));
+    let request = match sweep.map(|sweep| sweep.combinations()) {
+        Ok(2..=MAX_CELLS) | Err(_) => {
+            Request::Sweep { scenario, axes: Vec::new(), filters: Vec::new(), precision: None }
+        }
+        Ok(_) => Request::Run { scenario, traffic: false },
+    };
+    let answer = small_session().answer(&request);
+    for diagnostic in answer.as_ref().err().iter().flat_map(|error| error.diagnostics()) {
+        if diagnostic.source() == Some("fuzz.toml") {
+            assert!(diagnostic.range().and_then(|range| text.get(range)).is_some(), "{diagnostic:?}");
+        }
+    }
+    show(answer);
+});
