@@ -51,6 +51,9 @@
 //! # Ok::<(), hbsim::Error>(())
 //! ```
 //!
+//! Each kind of [`Request`] has an example, such as a [sweep](Request::Sweep) with its CSV. [`Session::on_progress`] shows
+//! the progress and cancels. An [`Error`] knows which bytes of a scenario are wrong.
+//!
 //! A [`Simulation`] gives an [`Estimate`] of each [`Metric`] instead of a report, and can try a [`Detector`] of your own.
 //!
 //! The default feature `cli` builds the command line. Without it, the library needs fewer crates. To change hbsim itself,

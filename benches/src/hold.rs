@@ -12,8 +12,8 @@ use rand_distr::{Distribution, Exp1};
 use serde_json::json;
 
 use crate::engine::event_queue::Queue;
-use crate::units::time::Time;
 use crate::measure;
+use crate::units::time::Time;
 pub use table::compare;
 
 /// The mean time until an event is due, in nanoseconds.

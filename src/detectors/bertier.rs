@@ -15,8 +15,8 @@ use super::arrival_estimate::{ArrivalEstimate, offset_time};
 use super::window::Window;
 use super::{Advice, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting};
 use crate::config::default;
-use crate::units::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival};
+use crate::units::time::{Span, Time};
 
 /// The weight of the newest heartbeat in the moving averages, as in the paper.
 const GAMMA: f64 = 0.1;
@@ -311,7 +311,7 @@ mod tests {
         }
         assert!(detector.margin(&history) < 0.0);
         assert!(detector.deadline(&history) < history.estimate.next_arrival(detector.interval));
- history.mean_error *= 1000.0;
- assert_eq!(detector.deadline(&history), Time::ZERO, "never before the start");
+        history.mean_error *= 1000.0;
+        assert_eq!(detector.deadline(&history), Time::ZERO, "never before the start");
     }
 }

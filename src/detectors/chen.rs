@@ -16,8 +16,8 @@ use super::{
     Advice, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting, TimeoutKey,
 };
 use crate::config::{default, required};
-use crate::units::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival};
+use crate::units::time::{Span, Time};
 
 crate::table! {
     /// The expected arrival of the next heartbeat plus a fixed margin.

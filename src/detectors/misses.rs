@@ -14,15 +14,15 @@ mod tests;
 
 use serde::{Deserialize, Serialize};
 
-use crate::units::range::MinMax;
 use super::{
     Advice, HeartbeatTiming, SilenceBeforeSuspicion, SilenceStart, SteadyHeartbeats, SuggestedSetting,
     TimeoutKey,
 };
 use crate::config::{Keyword, TableReader, default, optional};
 use crate::engine::monitoring::grid_at_or_after;
-use crate::units::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival};
+use crate::units::range::MinMax;
+use crate::units::time::{Span, Time};
 
 crate::table! {
     /// A number of missed heartbeats or failed probes in a row.
@@ -247,7 +247,8 @@ impl Advice for Misses {
             },
             (None, None | Some(MissCounting::Elapsed)) => SilenceBeforeSuspicion::of(silence_timeout),
             (None, Some(MissCounting::Announced)) => {
-                let MinMax { min, max } = self.announced.unwrap_or(MinMax { min: self.interval, max: self.interval });
+                let MinMax { min, max } =
+                    self.announced.unwrap_or(MinMax { min: self.interval, max: self.interval });
                 let silence = |period| self.missed_time_of(period) + self.margin;
                 SilenceBeforeSuspicion {
                     since: SilenceStart::LastHeartbeat,

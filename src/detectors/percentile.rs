@@ -15,8 +15,8 @@ mod latency_window;
 use self::latency_window::LatencyWindow;
 use super::{Advice, HeartbeatTiming, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting};
 use crate::config::{TableReader, default, optional, required};
-use crate::units::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival};
+use crate::units::time::{Span, Time};
 
 /// The percentile that is compared with the median.
 const PERCENTILE: f64 = 0.95;

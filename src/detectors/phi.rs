@@ -26,8 +26,8 @@ use super::{
     rounded_up,
 };
 use crate::config::{Keyword, TableReader, default, optional};
-use crate::units::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival};
+use crate::units::time::{Span, Time};
 pub(crate) use model::Model;
 
 crate::table! {

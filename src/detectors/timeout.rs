@@ -4,8 +4,8 @@
 
 use super::{Advice, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting, TimeoutKey};
 use crate::config::required;
-use crate::units::time::{Span, Time};
 use crate::engine::traits::{Detector, HeartbeatArrival};
+use crate::units::time::{Span, Time};
 
 crate::table! {
     /// A fixed timeout after the last heartbeat.

@@ -3,8 +3,8 @@
 use super::{FaultReadContext, FaultSchedule};
 use crate::config::required;
 use crate::engine::cluster::Cluster;
-use crate::units::time::{Span, Time};
 use crate::engine::traits::{Fault, FaultContext, FaultEffect, FaultEvent};
+use crate::units::time::{Span, Time};
 
 crate::table! {
     /// The clock of a node runs fast or slow, and with it all its timers.

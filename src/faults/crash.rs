@@ -4,12 +4,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::units::range::MinMax;
 use super::{FaultReadContext, FaultSchedule, StartTimes};
 use crate::config::{Keyword, default};
 use crate::engine::cluster::Cluster;
-use crate::units::time::{Span, Time};
 use crate::engine::traits::{Fault, FaultContext, FaultEffect, FaultEvent};
+use crate::units::range::MinMax;
+use crate::units::time::{Span, Time};
 
 crate::table! {
     /// The process is gone. After `for` it restarts with empty memory.

@@ -6,8 +6,8 @@ use super::timing::fault_events;
 use super::{FaultReadContext, FaultTiming, NodeSet, Target};
 use crate::config::{TableReader, default, optional, required};
 use crate::engine::cluster::Cluster;
-use crate::units::time::{Span, Time};
 use crate::engine::traits::{Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent};
+use crate::units::time::{Span, Time};
 
 crate::table! {
     /// Links have more latency or loss, but messages still pass.

@@ -13,10 +13,10 @@ use crate::config::{
     FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
 };
 use crate::engine::cluster::{Cluster, NodeId};
-use crate::units::time::{Span, Time};
 use crate::engine::traits::{
     BlockedDirection, Fault, FaultContext, FaultEffect, FaultEvent, NetworkPartition,
 };
+use crate::units::time::{Span, Time};
 
 crate::table! {
     /// Some nodes cannot reach others.

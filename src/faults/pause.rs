@@ -8,10 +8,10 @@ use serde::{Deserialize, Serialize};
 use super::{FaultReadContext, FaultSchedule};
 use crate::config::{Keyword, TableReader, default, optional};
 use crate::engine::cluster::Cluster;
-use crate::units::time::{Span, Time};
 use crate::engine::traits::{
     Fault, FaultContext, FaultEffect, FaultEvent, PauseEffect, PauseScope, ResumeOrder,
 };
+use crate::units::time::{Span, Time};
 
 crate::table! {
     /// The process is paused and then continues, as in a garbage collection or a VM migration. It keeps its memory.

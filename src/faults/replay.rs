@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use crate::logs::ReplayKind;
 use super::{FaultReadContext, Target};
 use crate::config::{TableReader, default, optional, required};
 use crate::engine::cluster::{Cluster, NodeId};
-use crate::units::time::{Span, Time};
 use crate::engine::traits::{
     BlockedDirection, Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent, FaultTarget,
     NetworkPartition, PauseEffect, PauseScope, ResumeOrder,
 };
+use crate::logs::ReplayKind;
+use crate::units::time::{Span, Time};
 
 crate::table! {
     /// Each affected node experiences the events of a log, again and again. `hbsim measure` writes such faults.

@@ -6,8 +6,8 @@ use super::duration::FaultDuration;
 use super::{FaultReadContext, FaultSchedule};
 use crate::config::required;
 use crate::engine::cluster::Cluster;
-use crate::units::time::{Span, Time};
 use crate::engine::traits::{Fault, FaultContext, FaultEffect, FaultEvent};
+use crate::units::time::{Span, Time};
 
 crate::table! {
     /// The node takes longer to process each message.

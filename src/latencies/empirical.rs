@@ -23,8 +23,8 @@ use crate::config::{
     optional, required,
 };
 use crate::engine::rng::Random;
-use crate::units::time::Span;
 use crate::logs::{PauseLog, PingLog};
+use crate::units::time::Span;
 use durations::DurationFileError;
 
 crate::table! {
@@ -201,7 +201,8 @@ impl DurationDistribution for Empirical {
     }
 
     fn cdf(&self, seconds: f64) -> f64 {
-        self.durations.partition_point(|duration| duration.seconds() <= seconds) as f64 / self.durations.len() as f64
+        self.durations.partition_point(|duration| duration.seconds() <= seconds) as f64
+            / self.durations.len() as f64
     }
 
     fn quantile(&self, level: f64) -> f64 {

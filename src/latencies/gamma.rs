@@ -10,8 +10,8 @@ use rand_distr::Distribution;
 use super::{DurationDistribution, capped_share};
 use crate::config::required;
 use crate::engine::rng::Random;
-use crate::units::time::Span;
 use crate::statistics::special::{inverse_regularised_gamma, regularised_gamma, regularised_gamma_beyond};
+use crate::units::time::Span;
 
 crate::table! {
     /// The sum of several exponential waiting times.

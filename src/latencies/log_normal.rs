@@ -16,8 +16,8 @@ use super::{DurationDistribution, capped_share};
 use crate::config::{TableReader, optional};
 use crate::engine::network::Sampler;
 use crate::engine::rng::{Random, RandomByTime};
-use crate::units::time::{Span, Time};
 use crate::statistics::special::{normal_cdf, normal_quantile};
+use crate::units::time::{Span, Time};
 
 crate::table! {
     /// The usual latency of a network. Takes `median` and `p99`, `median` and `sigma`, or `mean` and `deviation`.

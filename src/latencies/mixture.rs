@@ -8,8 +8,8 @@ use std::fmt;
 use super::{DurationDistribution, LatencyDistribution};
 use crate::config::{FileLoader, required};
 use crate::engine::rng::Random;
-use crate::units::time::Span;
 use crate::engine::traits::Latency;
+use crate::units::time::Span;
 
 crate::table! {
     /// A random choice between several distributions.

@@ -14,8 +14,8 @@ use rand_distr::{Distribution, StandardNormal};
 use super::DurationDistribution;
 use crate::config::required;
 use crate::engine::rng::Random;
-use crate::units::time::Span;
 use crate::statistics::special::{normal_cdf, normal_quantile};
+use crate::units::time::Span;
 
 crate::table! {
     /// The normal distribution. Negative values become zero.

@@ -11,8 +11,8 @@ use rand_distr::{Distribution, Exp1};
 use super::{DurationDistribution, capped_share};
 use crate::config::required;
 use crate::engine::rng::Random;
-use crate::units::time::Span;
 use crate::statistics::special::regularised_gamma;
+use crate::units::time::Span;
 
 crate::table! {
     /// The Weibull distribution.

@@ -135,7 +135,8 @@ impl Journal {
                 _ if expected.as_bytes().starts_with(&line) => Ok(None),
                 true => Err(invalid(&format!(
                     "does not have format {FORMAT}, so this version of hbsim cannot read it"
-                ))),
+                ))
+                .with_help("use the version that wrote it, or run the simulation again")),
                 false => Err(invalid("is not a part file of hbsim")),
             };
         }

@@ -36,7 +36,7 @@ enum CellSource {
     },
 }
 
-/// One run of one group. It gives a run for each cell of the group.
+/// One simulation of a group. It gives a run for each cell of the group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct WorkUnit {
     /// The number of the group, from 0.

@@ -21,7 +21,7 @@ pub(crate) fn mean(values: &[f64]) -> Option<Estimate> {
 /// The ratio `Σx / Σn` over runs `(x, n)`, and its 95 % Student interval with `R - 1` degrees of
 /// freedom.
 ///
-/// Unlike a mean of ratios, it gives each unit of `n` the same weight. Replications with `n = 0` count as
+/// Unlike a mean of ratios, it gives each unit of `n` the same weight. Runs with `n = 0` count as
 /// runs. `None` if `Σn` is 0.
 ///
 /// A ratio of exactly 0 or 1 has an interval of zero width, which is misleading. Use [`rate`](super::rate())

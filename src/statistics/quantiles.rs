@@ -16,7 +16,7 @@ pub(crate) struct PooledSamples {
 }
 
 impl PooledSamples {
-    /// Collects the observations of each run, in any order. Replications without observations must be
+    /// Collects the observations of each run, in any order. Runs without observations must be
     /// included, too.
     #[must_use]
     pub(crate) fn new(groups: impl IntoIterator<Item = Vec<f64>>) -> Self {

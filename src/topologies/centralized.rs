@@ -19,8 +19,8 @@ use super::{
 use crate::config::{TableReader, default, optional};
 use crate::engine::cluster::{Cluster, NodeId};
 use crate::engine::exchange::{ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning, RoundTimes};
-use crate::units::time::{Span, Time};
 use crate::engine::traits::{Context, Opinion, Properties, Topology};
+use crate::units::time::{Span, Time};
 use messages::{MAX_HEARTBEAT_NUMBER, MESSAGE_KINDS, Message, PackedMessage};
 
 crate::table! {

@@ -23,8 +23,8 @@ use super::{
 use crate::config::{Keyword, TableReader, default, optional};
 use crate::engine::cluster::{Cluster, NodeId};
 use crate::engine::rng::RandomPurpose;
-use crate::units::time::Time;
 use crate::engine::traits::{Context, Opinion, PayloadId, Properties, Topology, Watches};
+use crate::units::time::Time;
 
 crate::table! {
     /// In every interval, each node exchanges what it knows about all nodes with a few random ones.

@@ -20,10 +20,10 @@ use super::{
 use crate::config::{TableReader, default, keys_of, optional};
 use crate::engine::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::exchange::{ClusterView, Exchange};
-use crate::units::time::{Span, Time};
 use crate::engine::traits::{
     Authority, Capacity, Context, ObserverGroup, Opinion, PayloadId, Properties, Topology, Watches,
 };
+use crate::units::time::{Span, Time};
 pub(crate) use coordinator::Coordinator;
 pub(crate) use global::Global;
 use uplink::{Reporting, Uplink};

@@ -21,7 +21,6 @@ mod tests;
 
 use serde::{Deserialize, Serialize};
 
-use crate::units::range::MinMax;
 use super::{
     Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel,
     TopologyReadContext, TrafficPattern,
@@ -29,11 +28,12 @@ use super::{
 use crate::config::{Keyword, TableReader, default};
 use crate::engine::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::exchange::{ClusterView, Exchange, RoundTimes};
-use crate::units::time::{Span, Time};
 use crate::engine::traits::{
     Authority, Context, ElectionRole, Opinion, PayloadId, Properties, Topology, Watches,
 };
 use crate::topologies::shared::heartbeat_schedule::Phase;
+use crate::units::range::MinMax;
+use crate::units::time::{Span, Time};
 use state::MemberState;
 
 crate::table! {
@@ -67,7 +67,8 @@ impl Keyword for HeartbeatSenders {}
 
 /// At least three intervals, and twice as much for the maximum, are usual. If the minimum is close to the interval,
 /// there are unnecessary elections. If the range is narrow, several candidates start at once and split the votes.
-const DEFAULT_ELECTION_TIMEOUT: MinMax<Span> = MinMax { min: Span::from_millis(150), max: Span::from_millis(300) };
+const DEFAULT_ELECTION_TIMEOUT: MinMax<Span> =
+    MinMax { min: Span::from_millis(150), max: Span::from_millis(300) };
 
 /// The messages. The number is the term of the sender, unless stated otherwise.
 #[derive(Clone, Copy, Debug)]

@@ -6,8 +6,8 @@ use super::{
 };
 use crate::engine::cluster::{Cluster, NodeId};
 use crate::engine::exchange::{ClusterView, Exchange};
-use crate::units::time::Time;
 use crate::engine::traits::{Context, Properties, Topology, Watches};
+use crate::units::time::Time;
 
 crate::table! {
     /// Nodes watch each other in pairs: `n0` and `n1`, `n2` and `n3`, and so on.

@@ -17,8 +17,8 @@ use crate::config::{
 use crate::engine::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::exchange::{ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning};
 use crate::engine::rng::RandomPurpose;
-use crate::units::time::{Span, Time};
 use crate::engine::traits::{Context, Opinion, Properties, Topology, Watches};
+use crate::units::time::{Span, Time};
 
 crate::table! {
     /// Nodes watch each other. They form a ring, and each is watched by some of the others.

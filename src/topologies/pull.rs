@@ -18,8 +18,8 @@ use super::{
 use crate::config::{Keyword, TableReader, default, optional};
 use crate::engine::cluster::{Cluster, NodeId};
 use crate::engine::exchange::{ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning};
-use crate::units::time::{Span, Time};
 use crate::engine::traits::{Context, Opinion, Properties, Topology};
+use crate::units::time::{Span, Time};
 
 crate::table! {
     /// Monitors probe each node, and the node replies.

@@ -22,15 +22,15 @@ mod timing;
 
 use serde::{Deserialize, Serialize};
 
-use crate::units::range::MinMax;
 use super::{
     Cost, DetectionModel, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel, TopologyReadContext,
     TrafficPattern,
 };
 use crate::config::{Keyword, TableReader, default, optional};
 use crate::engine::cluster::{Cluster, NodeId};
-use crate::units::time::{Span, Time};
 use crate::engine::traits::{Context, PayloadId, Properties, Topology, Watches};
+use crate::units::range::MinMax;
+use crate::units::time::{Span, Time};
 use broadcasts::BroadcastQueue;
 use messages::{MemberStatus, MessageKind};
 pub(crate) use messages::{Message, Timer, Update};

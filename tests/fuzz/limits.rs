@@ -15,7 +15,7 @@ pub fn small_session() -> Session {
 /// Formats a report or an error, as a user would see it.
 pub fn show(answer: Result<Report, Error>) {
     let text = match answer {
-        Ok(report) => report.to_text(true) + &report.to_json(),
+        Ok(report) => report.to_text(true) + &report.to_json() + &report.to_html(),
         Err(error) => error.to_string(),
     };
     assert!(!text.is_empty());

@@ -2,9 +2,9 @@
 
 use super::*;
 use crate::config::{Document, FileLoader, Table, read_table};
-use crate::error::{Diagnostics};
 use crate::engine::rng::{RandomPurpose, RandomStreams};
 use crate::engine::traits::Latency;
+use crate::error::Diagnostics;
 use crate::latencies::LatencyDistribution;
 
 const INTERVAL: Span = Span::from_secs(2);

@@ -5,7 +5,7 @@ use core::f64::consts::LN_10;
 use serde::{Deserialize, Serialize};
 
 use crate::config::Keyword;
-use crate::statistics::special::{normal_quantile_of_depth};
+use crate::statistics::special::normal_quantile_of_depth;
 
 /// How the intervals between heartbeats are assumed to be distributed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,7 +30,6 @@ impl Model {
     pub(crate) fn has_deviation(self) -> bool {
         self != Model::Exponential
     }
-
 
     /// How many standard deviations after the mean φ reaches `threshold`; for `exponential`, how many means
     /// after the last heartbeat. Always finite.

@@ -4,7 +4,7 @@ use core::f64::consts::LN_10;
 
 use super::*;
 use crate::config::{Document, Table, read_table};
-use crate::error::{Diagnostics};
+use crate::error::Diagnostics;
 
 /// The detector with these keys, where heartbeats come every second.
 pub(super) fn phi(keys: &str) -> Phi {

@@ -99,9 +99,10 @@ fn column_index(file: &str, heading: &StringRecord, column: &Column) -> Result<u
 fn cell_of(row: &StringRecord, position: usize) -> Result<&str, (String, String)> {
     let number = position + 1;
     match row.get(position) {
-        Some("") => {
-            Err((format!("column {number} is empty"), "delete the line, or write a duration into it".to_owned()))
-        }
+        Some("") => Err((
+            format!("column {number} is empty"),
+            "delete the line, or write a duration into it".to_owned(),
+        )),
         Some(cell) => Ok(cell),
         None => {
             let cells = match row.len() {

@@ -1,9 +1,9 @@
 //! What each file format contains, and the error messages for invalid lines.
 
-use crate::config::{Document, FileLoader, InputFile, InputFiles, Table, read_table};
 use super::durations::DurationFileError;
 use super::{Column, Empirical, Format, Unit};
-use crate::error::{Diagnostics};
+use crate::config::{Document, FileLoader, InputFile, InputFiles, Table, read_table};
+use crate::error::Diagnostics;
 
 fn in_column(format: Format, text: &str, column: Column) -> Result<Vec<u64>, String> {
     match format.read_values("log", text, Some(&column), Some(Unit::Us)) {

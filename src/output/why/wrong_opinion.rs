@@ -175,7 +175,7 @@ impl WrongOpinionExplanation<'_, '_> {
             self.context.clock.format(returned)
         );
         let Some(silence) = context.silence else { return format!("{text}.") };
-        // The observer metrics its timeout with its own clock.
+        // The observer measures its timeout with its own clock.
         let clock_speed = 1.0 + self.clock_drift() / 1e6;
         let timeout = silence.deadline.max(silence.since) - silence.since;
         let extra = returned.max(silence.deadline) - silence.deadline;

@@ -1,6 +1,6 @@
 use super::*;
 use crate::config::{Document, read_table};
-use crate::error::{Diagnostics};
+use crate::error::Diagnostics;
 use crate::topologies::TopologyConfig;
 use crate::topologies::recorder::Recorder;
 use crate::topologies::shared::failover::Failover;

@@ -1,8 +1,8 @@
 //! What a member sends and merges in each round.
 
 use super::*;
-use crate::units::time::Span;
 use crate::topologies::recorder::Recorder;
+use crate::units::time::Span;
 
 const CLUSTER: Cluster = Cluster::of_peers(4);
 const ME: NodeId = NodeId(1);

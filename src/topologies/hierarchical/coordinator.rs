@@ -8,10 +8,10 @@ use super::reported_deaths::ReportedDeaths;
 use super::uplink::Reporting;
 use super::{DeadList, Hierarchical, Message, Timer};
 use crate::engine::cluster::{NodeId, NodeRole};
-use crate::units::time::Time;
 use crate::engine::traits::{Context, Opinion, SuspicionReason};
 use crate::topologies::shared::failover::{FailoverAction, FailoverState};
 use crate::topologies::shared::quorum::Vote;
+use crate::units::time::Time;
 
 /// The state of a coordinator.
 #[derive(Clone, Debug)]

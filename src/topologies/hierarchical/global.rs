@@ -4,9 +4,9 @@ use super::coordinator::adopt_opinion;
 use super::reported_deaths::ReportedDeaths;
 use super::{DeadList, Hierarchical, Message, Timer};
 use crate::engine::cluster::{NodeId, NodeRole};
-use crate::units::time::Time;
 use crate::engine::traits::{Context, SuspicionReason};
 use crate::topologies::shared::quorum::{QuorumState, Vote};
+use crate::units::time::Time;
 
 /// The state of a global monitor.
 #[derive(Clone, Debug)]

@@ -1,7 +1,7 @@
 use super::uplink::Reporting;
 use super::*;
 use crate::config::{Document, Table, read_table};
-use crate::error::{Diagnostics};
+use crate::error::Diagnostics;
 use crate::topologies::recorder::Recorder;
 
 /// Two regions: n0 and n1, and n2.

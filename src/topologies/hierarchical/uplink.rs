@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use crate::config::{Keyword, default, optional, required};
-use crate::units::time::Span;
 use crate::topologies::TopologyReadContext;
+use crate::units::time::Span;
 
 crate::table! {
     /// How coordinators report to the global monitors.

@@ -1,12 +1,12 @@
 //! Elections: the election timeout, pre-votes and votes.
 
-use crate::units::range::MinMax;
 use super::state::MemberState;
 use super::{Leader, Message, Timer, majority, others};
 use crate::engine::cluster::NodeId;
 use crate::engine::rng::RandomPurpose;
-use crate::units::time::Time;
 use crate::engine::traits::{Context, ElectionRole, SuspicionReason};
+use crate::units::range::MinMax;
+use crate::units::time::Time;
 
 impl Leader {
     /// Starts the election timeout again, with a new random duration.

@@ -1,12 +1,12 @@
 //! The heartbeats of an established leader, described for the fast path.
 
-use crate::units::range::MinMax;
 use super::state::MemberState;
 use super::{BYTES_PER_NODE, DueTime, Leader, Message, Timer, majority, others};
 use crate::engine::cluster::NodeId;
 use crate::engine::exchange::{ClusterView, Exchange, Reply, ReplyMeaning, RoundDeadline, RoundTimes};
-use crate::units::time::Time;
 use crate::engine::traits::{Context, ElectionRole, Topology};
+use crate::units::range::MinMax;
+use crate::units::time::Time;
 
 impl Leader {
     /// The exchange of a leader whom all living members follow, if they agree which members are dead.

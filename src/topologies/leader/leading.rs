@@ -3,8 +3,8 @@
 use super::state::MemberState;
 use super::{DeadNodes, DueTime, HeartbeatSenders, Leader, Message, Timer, majority, others};
 use crate::engine::cluster::NodeId;
-use crate::units::time::Time;
 use crate::engine::traits::{Context, ElectionRole, SuspicionReason};
+use crate::units::time::Time;
 
 impl Leader {
     /// Every message shows that its sender is alive.

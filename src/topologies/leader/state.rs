@@ -1,9 +1,9 @@
 //! The state of a member.
 
 use crate::engine::cluster::NodeId;
-use crate::units::time::Time;
 use crate::engine::traits::ElectionRole;
 use crate::topologies::DueTime;
+use crate::units::time::Time;
 
 /// The state of a member. A restart deletes all of it.
 pub(crate) struct MemberState {

@@ -4,8 +4,8 @@ mod member_heartbeats;
 mod whole_cluster;
 
 use super::*;
-use crate::units::time::Time;
 use crate::topologies::recorder::Recorder;
+use crate::units::time::Time;
 
 const CLUSTER: Cluster = Cluster::of_peers(3);
 const N0: NodeId = NodeId(0);

@@ -1,8 +1,8 @@
 //! What the members of a pair send.
 
 use super::*;
-use crate::units::time::Span;
 use crate::topologies::recorder::Recorder;
+use crate::units::time::Span;
 
 const CLUSTER: Cluster = Cluster::of_peers(3);
 

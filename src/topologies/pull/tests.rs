@@ -31,8 +31,7 @@ fn the_monitor_watches_and_probes_each_member() {
                     wake at 0s and every 5s for Probe(NodeId(1), DueTime(Time(0)))";
     assert_eq!(monitor.take_output(), expected);
     let (mut monitor, _) = probing();
-    let expected =
-        "to n1: ProbeRequest\nwake at 6.000000001s for ProbeTimeout(NodeId(1), Time(5000000000))";
+    let expected = "to n1: ProbeRequest\nwake at 6.000000001s for ProbeTimeout(NodeId(1), Time(5000000000))";
     assert_eq!(monitor.take_output(), expected);
 }
 
@@ -41,13 +40,7 @@ fn a_member_replies_to_a_probe() {
     let mut member: Recorder = Recorder::new(CLUSTER, N1);
     let mut state = config().start(&mut member);
     let monitor = CLUSTER.monitor(0);
-    config().on_message(
-        &mut state,
-        member.at(5_100),
-        monitor,
-        time(5_000),
-        Message::ProbeRequest,
-    );
+    config().on_message(&mut state, member.at(5_100), monitor, time(5_000), Message::ProbeRequest);
     assert_eq!(member.take_output(), "to m0: ProbeReply(Time(5000000000))");
 }
 
@@ -85,13 +78,7 @@ fn a_probe_without_a_reply_is_missed_after_its_timeout() {
 fn a_refused_connection_is_a_missed_reply_at_once_and_only_once() {
     let (mut monitor, mut state) = probing();
     monitor.take_output();
-    config().on_connection_refused(
-        &mut state,
-        monitor.at(5_020),
-        N1,
-        time(5_000),
-        Message::ProbeRequest,
-    );
+    config().on_connection_refused(&mut state, monitor.at(5_020), N1, time(5_000), Message::ProbeRequest);
     assert_eq!(monitor.take_output(), "no reply from n1 since 5.02s");
     config().on_timer(&mut state, monitor.at(6_000), Timer::ProbeTimeout(N1, time(5_000)));
     assert_eq!(monitor.take_output(), "");
@@ -103,13 +90,7 @@ fn a_late_refusal_does_not_end_a_later_probe() {
     config().on_timer(&mut state, monitor.at(6_000), Timer::ProbeTimeout(N1, time(5_000)));
     config().on_timer(&mut state, monitor.at(10_000), Timer::Probe(N1, DueTime(time(10_000))));
     monitor.take_output();
-    config().on_connection_refused(
-        &mut state,
-        monitor.at(10_100),
-        N1,
-        time(5_000),
-        Message::ProbeRequest,
-    );
+    config().on_connection_refused(&mut state, monitor.at(10_100), N1, time(5_000), Message::ProbeRequest);
     assert_eq!(monitor.take_output(), "", "that probe has timed out already");
     config().on_timer(&mut state, monitor.at(11_000), Timer::ProbeTimeout(N1, time(10_000)));
     assert_eq!(monitor.take_output(), "no reply from n1 since 11s", "the newer probe is still open");
@@ -193,17 +174,10 @@ fn a_member_that_watches_the_monitors_probes_them() {
     let expected = "watch m0\nwake at 0s and every 5s for Probe(NodeId(2), DueTime(Time(0)))";
     assert_eq!(member.take_output(), expected);
     with_watched_monitors().on_timer(&mut state, member.at(5_000), Timer::Probe(m0, DueTime(time(5_000))));
-    let expected =
-        "to m0: ProbeRequest\nwake at 6.000000001s for ProbeTimeout(NodeId(2), Time(5000000000))";
+    let expected = "to m0: ProbeRequest\nwake at 6.000000001s for ProbeTimeout(NodeId(2), Time(5000000000))";
     assert_eq!(member.take_output(), expected);
     // It replies to the monitor while its own probe is open.
-    with_watched_monitors().on_message(
-        &mut state,
-        member.at(5_100),
-        m0,
-        time(5_000),
-        Message::ProbeRequest,
-    );
+    with_watched_monitors().on_message(&mut state, member.at(5_100), m0, time(5_000), Message::ProbeRequest);
     assert_eq!(member.take_output(), "to m0: ProbeReply(Time(5000000000))");
     with_watched_monitors().on_timer(&mut state, member.at(6_000), Timer::ProbeTimeout(m0, time(5_000)));
     assert_eq!(member.take_output(), "no reply from m0 since 6s");
@@ -222,13 +196,7 @@ fn a_monitor_replies_to_members_that_watch_it() {
     let mut monitor: Recorder = Recorder::new(CLUSTER, CLUSTER.monitor(0));
     let mut state = with_watched_monitors().start(&mut monitor);
     monitor.take_output();
-    with_watched_monitors().on_message(
-        &mut state,
-        monitor.at(100),
-        N1,
-        time(50),
-        Message::ProbeRequest,
-    );
+    with_watched_monitors().on_message(&mut state, monitor.at(100), N1, time(50), Message::ProbeRequest);
     assert_eq!(monitor.take_output(), "to n1: ProbeReply(Time(50000000))");
     let properties = with_watched_monitors().properties(CLUSTER);
     assert_eq!(properties.watches.subjects_in_group(N1), 2..3);

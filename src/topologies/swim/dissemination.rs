@@ -7,9 +7,9 @@ use super::{Swim, Timer};
 use crate::engine::cluster::NodeId;
 use crate::engine::monitoring::grid_at_or_after;
 use crate::engine::rng::RandomPurpose;
-use crate::units::time::{Span, Time};
 use crate::engine::traits::Context;
 use crate::topologies::shared::heartbeat_schedule::Phase;
+use crate::units::time::{Span, Time};
 
 impl Swim {
     /// Sets the first gossip and push-pull timers.

@@ -9,8 +9,8 @@ use super::state::{MemberState, Suspicion};
 use super::timing::SuspicionTimeoutRange;
 use super::{Swim, Timer};
 use crate::engine::cluster::NodeId;
-use crate::units::time::Time;
 use crate::engine::traits::{Context, PayloadId, SuspicionReason};
+use crate::units::time::Time;
 
 impl Swim {
     /// Applies the updates that came with a message.

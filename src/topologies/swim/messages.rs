@@ -3,9 +3,9 @@
 use std::fmt;
 
 use crate::engine::cluster::NodeId;
-use crate::units::time::Span;
 use crate::engine::traits::PayloadId;
 use crate::topologies::DueTime;
+use crate::units::time::Span;
 
 /// A message, which can carry updates in a payload.
 #[derive(Clone, Copy, PartialEq, Eq)]

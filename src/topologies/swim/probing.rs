@@ -5,9 +5,9 @@ use super::state::{MemberState, Probe, ProbeCursor, RelayedProbe};
 use super::{MAX_HEALTH_SCORE, MAX_PICKED, ProbeOrder, Swim, Timer};
 use crate::engine::cluster::NodeId;
 use crate::engine::rng::{Random, RandomPurpose};
-use crate::units::time::Span;
 use crate::engine::traits::Context;
 use crate::topologies::DueTime;
+use crate::units::time::Span;
 
 /// A few different members, without allocation.
 pub(super) struct PickedMembers {

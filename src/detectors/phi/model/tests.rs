@@ -2,8 +2,8 @@
 
 use core::f64::consts::{LOG10_2, LOG10_E};
 
-use crate::statistics::special::log_normal_tail;
 use super::*;
+use crate::statistics::special::log_normal_tail;
 
 const MODELS: [Model; 3] = [Model::Normal, Model::Logistic, Model::Exponential];
 

@@ -3,10 +3,10 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
-use crate::units::range::MinMax;
 use super::*;
 use crate::engine::rng::{Random, RandomPurpose, RandomStreams};
 use crate::engine::traits::{MissedTimers, SuspicionReason};
+use crate::units::range::MinMax;
 
 /// A small simulation of a cluster.
 struct TestCluster {
