@@ -121,7 +121,7 @@ fn earlier_results_are_replaced_but_no_other_files() {
     assert_eq!(run_into(&out, &["--traffic"]).code, Some(0));
     let before = read(&out.join("summary.csv"));
     assert_eq!(run_into(&out, &["--traffic"]).code, Some(0), "results of the same experiment are replaced");
-    let other = run_into(&out, &["--seed", "2"]);
+    let other = run_into(&out, &[]);
     assert_eq!(other.code, Some(3));
     let words = "it holds those of another experiment: --traffic given there, not given here";
     assert!(other.stderr.contains(words), "{}", other.stderr);
