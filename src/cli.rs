@@ -1,4 +1,4 @@
-//! The command line. Each command has one file, which parses its arguments, calls [`crate::commands`] and prints.
+//! The command line. Each command has one file, which parses its arguments, calls `commands` and prints.
 //! Results go to standard output, everything else to standard error.
 
 mod check;

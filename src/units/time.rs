@@ -89,7 +89,7 @@ impl Span {
         Span(seconds * 1_000_000_000)
     }
 
-    /// Rounds to the nearest nanosecond, between zero and [`Span::LONGEST`]. Heavy-tailed distributions can
+    /// Rounds to the nearest nanosecond, between zero and the longest span. Heavy-tailed distributions can
     /// return longer samples.
     #[inline]
     pub fn from_seconds(seconds: f64) -> Span {
@@ -106,13 +106,13 @@ impl Span {
         self.0 as f64 / 1e9
     }
 
-    /// Multiplies by a whole number, up to [`Span::LONGEST`].
+    /// Multiplies by a whole number, up to the longest span.
     #[inline]
     pub fn times(self, count: u64) -> Span {
         Span(self.0.saturating_mul(count).min(Self::LONGEST.0))
     }
 
-    /// Multiplies by a factor and rounds to the nearest nanosecond, up to [`Span::LONGEST`].
+    /// Multiplies by a factor and rounds to the nearest nanosecond, up to the longest span.
     #[inline]
     pub fn scaled(self, factor: f64) -> Span {
         let nanos = self.0 as f64 * factor + 0.5;
