@@ -1,0 +1,147 @@
+"""Hosts and their faults. Each host is a network namespace on one bridge.
+
+The bridge drops the packets, so a sender gets no error. The script itself always reaches all hosts.
+"""
+
+import asyncio
+import contextlib
+import ctypes
+import functools
+import itertools
+import logging
+import os
+import shlex
+import signal
+import subprocess
+import sys
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+FOLDER = Path("/run/lab")
+PERCENT_DROPPED = {"hole": 100, "loss10": 10, "loss20": 20, "loss30": 30}
+log = logging.getLogger(__name__)
+
+
+def shell(command: str) -> None:
+    subprocess.run(["sh", "-ec", command], check=True)
+
+
+def restart_in_namespaces() -> None:
+    """Starts the script again as the first process of new namespaces. Servers, links and files then end with it."""
+    unshare = ["unshare", "--net", "--mount", "--pid", "--mount-proc", "--kill-child"]
+    environment = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
+    os.execvpe("unshare", [*unshare, sys.executable, "-u", *sys.argv], environment)
+
+
+@functools.cache
+def nftables() -> Callable[[bytes], int]:
+    """The library changes a rule at once. The program would blur the start of a fault."""
+    library = ctypes.CDLL("libnftables.so.1")
+    library.nft_ctx_new.restype = ctypes.c_void_p
+    return functools.partial(library.nft_run_cmd_from_buffer, ctypes.c_void_p(library.nft_ctx_new(0)))
+
+
+def firewall(command: str) -> None:
+    if nftables()(command.encode()):
+        raise RuntimeError(f"nftables refuses: {command}")
+
+
+def create_network() -> None:
+    shell(f"""
+        for folder in /run /var/tmp /var/log; do mount -t tmpfs none $folder; done
+        mkdir {FOLDER}
+        ip link set lo up
+        ip link add lab address 02:00:00:00:00:01 type bridge
+        ip address add 10.9.0.1/24 dev lab
+        ip link set lab up""")
+    # Without names, servers would wait for a name server.
+    names = "".join(f"10.9.0.{number} h{number}\n" for number in range(1, 255))
+    (FOLDER / "hosts").write_text(f"127.0.0.1 localhost {os.uname().nodename}\n{names}")
+    shell(f"mount --bind {FOLDER}/hosts /etc/hosts")
+    firewall("add table bridge lab; add chain bridge lab faults { type filter hook forward priority 0; }")
+    for kind, percent in PERCENT_DROPPED.items():
+        drop = f"numgen random mod 100 <= {percent - 1} drop"
+        firewall(f"add set bridge lab {kind} {{ type ipv4_addr; }}")
+        firewall(f"add rule bridge lab faults ip saddr @{kind} {drop}")
+        firewall(f"add rule bridge lab faults ip saddr != @{kind} ip daddr @{kind} {drop}")
+
+
+class Host:
+    """An address and a folder. Faults affect the process that was started last."""
+
+    numbers = itertools.count(2)
+
+    def __init__(self) -> None:
+        number = next(self.numbers)
+        self.name, self.address = f"h{number}", f"10.9.0.{number}"
+        self.folder = FOLDER / self.name
+        self.folder.mkdir()
+        self.process: subprocess.Popen[bytes] | None = None
+        shell(f"""
+            ip netns add {self.name}
+            ip link add name {self.name} type veth peer name eth0 netns {self.name}
+            ip link set {self.name} master lab up
+            ip -n {self.name} address add {self.address}/24 dev eth0
+            ip -n {self.name} link set eth0 up
+            ip -n {self.name} link set lo up
+            ip -n {self.name} route add default via 10.9.0.1""")
+
+    def write(self, name: str, *lines: str) -> Path:
+        path = self.folder / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text("\n".join(lines) + "\n")
+        return path
+
+    def start(self, command: str, on_line: Callable[[str], object] = lambda _: None) -> None:
+        """Starts a process in the folder of the host, and passes on each line that it prints."""
+        reader, writer = os.pipe()
+        self.process = subprocess.Popen(
+            ["nsenter", f"--net=/run/netns/{self.name}", *shlex.split(command)],
+            cwd=self.folder,
+            stdin=subprocess.DEVNULL,
+            stdout=writer,
+            stderr=writer,
+            start_new_session=True,
+        )
+        os.close(writer)
+        loop, rest = asyncio.get_running_loop(), ""
+
+        def read() -> None:
+            nonlocal rest
+            text = os.read(reader, 65536).decode(errors="replace")
+            if not text:
+                loop.remove_reader(reader)
+                os.close(reader)
+            *lines, rest = (rest + text).split("\n")
+            for line in lines:
+                log.info("%s %s", self.name, line)
+                on_line(line)
+
+        loop.add_reader(reader, read)
+
+    def is_running(self) -> bool:
+        return self.process is not None and self.process.poll() is None
+
+    def send(self, number: signal.Signals) -> None:
+        if self.process and self.is_running():
+            os.killpg(self.process.pid, number)
+
+    def kill(self) -> None:
+        self.send(signal.SIGKILL)
+        self.process = None
+
+    @contextlib.contextmanager
+    def fault(self, kind: str) -> Iterator[None]:
+        log.info("%s FAULT %s", self.name, kind)
+        if kind == "kill":
+            self.kill()
+            yield
+        elif kind == "pause":
+            self.send(signal.SIGSTOP)
+            yield
+            self.send(signal.SIGCONT)
+        else:
+            firewall(f"add element bridge lab {kind} {{ {self.address} }}")
+            yield
+            firewall(f"delete element bridge lab {kind} {{ {self.address} }}")
+        log.info("%s END %s", self.name, kind)

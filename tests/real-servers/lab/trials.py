@@ -1,0 +1,165 @@
+"""Repeats the faults of `experiments.toml`, and writes one sample for each trial and node."""
+
+import asyncio
+import contextlib
+import csv
+import itertools
+import logging
+import random
+import re
+import tomllib
+from collections.abc import Awaitable, Callable, Iterable, Iterator
+from dataclasses import dataclass, field
+from pathlib import Path
+from time import monotonic as now
+
+from lab.hosts import Host
+
+COLUMNS = ["version", "setting", "fault", "length_s", "dead_s", "first_s", "all_s", "other_s", "stall_s"]
+log = logging.getLogger(__name__)
+
+
+async def until(condition: Callable[[], object]) -> None:
+    async with asyncio.timeout(150):
+        while not condition():
+            await asyncio.sleep(0.2)
+
+
+async def wait_between(shortest: float, longest: float) -> None:
+    """Gives the next fault a random phase, if the range is a multiple of the interval."""
+    await asyncio.sleep(random.uniform(shortest, longest))
+
+
+async def together(tasks: Iterable[Awaitable[None]]) -> None:
+    await asyncio.gather(*tasks)
+
+
+@dataclass
+class Verdicts:
+    """When the servers have logged that a node is dead, and which of them still say so."""
+
+    times: list[float] = field(default_factory=list)
+    held_by: set[Host | None] = field(default_factory=set)
+
+    def note(self, is_dead: bool = True, observer: Host | None = None) -> None:
+        if is_dead:
+            self.times.append(now())
+            self.held_by.add(observer)
+        else:
+            self.held_by.discard(observer)
+
+    def first_after(self, start: float) -> float | None:
+        return next((round(time - start, 3) for time in self.times if time >= start), None)
+
+
+@dataclass(frozen=True)
+class Fault:
+    name: str
+    length: float  # 0 means until the node is declared dead
+
+    @staticmethod
+    def parse(text: str) -> "Fault":
+        name, _, length = text.partition(" ")
+        return Fault(name, float(length or 0))
+
+    @property
+    def target(self) -> str:
+        """`node`, `observer` or `all`."""
+        return self.name.rpartition("-")[0] or "node"
+
+    @property
+    def kind(self) -> str:
+        return self.name.rpartition("-")[2]
+
+
+@dataclass
+class Trial:
+    """The hosts that get the fault, and for each sample the verdicts by column."""
+
+    hosts: list[Host]
+    samples: list[dict[str, Verdicts]]
+
+
+class Recorder:
+    def __init__(self, folder: Path, version: str, seconds: float) -> None:
+        folder.mkdir(parents=True, exist_ok=True)
+        self.folder, self.version, self.end = folder, version, now() + seconds
+        self.count = self.failures = 0
+        self.stalls: list[tuple[float, float]] = []
+
+    async def watch_stalls(self) -> None:
+        """Notes when this script wakes up late. The servers were then probably late, too."""
+        while True:
+            due = now() + 0.05
+            await asyncio.sleep(0.05)
+            if now() > due + 0.01:
+                self.stalls.append((now(), now() - due))
+
+    def add(self, preset: str, start: float, sample: dict[str, object]) -> None:
+        stall = max((length for time, length in self.stalls if time >= start), default=0)
+        with (self.folder / f"{preset}.csv").open("a") as file:
+            writer = csv.DictWriter(file, COLUMNS, lineterminator="\n")
+            if not file.tell():
+                writer.writeheader()
+            writer.writerow({"version": self.version, **sample, "stall_s": round(stall, 2)})
+        self.count += 1
+
+
+@dataclass
+class Experiment:
+    preset: str
+    setting: str
+    lines: list[str]
+    faults: Iterator[Fault]
+    copies: int
+    affects_one_node: bool
+    recorder: Recorder
+
+    async def in_parallel(self, measure: Callable[[], Awaitable[None]]) -> None:
+        """Measures all copies. They start one after the other, because starting needs the processor."""
+
+        async def copy(number: int) -> None:
+            await asyncio.sleep(2.3 * number)
+            await measure()
+
+        await together(map(copy, range(self.copies)))
+
+    async def repeat(self, prepare: Callable[[Fault], Awaitable[Trial]], aftermath: float) -> None:
+        """`prepare` waits for a healthy cluster. Verdicts count until `aftermath` seconds after the fault."""
+        try:
+            while now() < self.recorder.end:
+                fault = next(self.faults)
+                trial = await prepare(fault)
+                if now() < self.recorder.end:
+                    await self.run(trial, fault, aftermath)
+        except TimeoutError:
+            log.exception("%s %s has stopped", self.preset, self.setting)
+            self.recorder.failures += 1
+
+    async def run(self, trial: Trial, fault: Fault, aftermath: float) -> None:
+        with contextlib.ExitStack() as faults:
+            for host in trial.hosts:
+                faults.enter_context(host.fault(fault.kind))
+            start = now()
+            if fault.length:
+                await asyncio.sleep(fault.length)
+            else:
+                awaited = [sample.get("all_s", sample["dead_s"]) for sample in trial.samples]
+                await until(lambda: all(verdicts.first_after(start) is not None for verdicts in awaited))
+        await asyncio.sleep(aftermath if fault.length else 0)
+        for sample in trial.samples:
+            times = {column: verdicts.first_after(start) for column, verdicts in sample.items()}
+            row = {"setting": self.setting, "fault": fault.name, "length_s": f"{fault.length:g}", **times}
+            self.recorder.add(self.preset, start, row)
+
+
+def experiments_of(preset: str, only: re.Pattern[str], recorder: Recorder) -> Iterator[Experiment]:
+    """A fault of an observer would disturb other trials, so these faults get a cluster of their own."""
+    presets = tomllib.loads((Path(__file__).parents[1] / "experiments.toml").read_text())
+    for name, setting in presets[preset]["settings"].items():
+        faults = [Fault.parse(text) for text in setting["faults"] if only.search(f"{preset} {name} {text}")]
+        for affects_one_node in (True, False):
+            if chosen := [fault for fault in faults if (fault.target == "node") == affects_one_node]:
+                copies = setting.get("copies", 1) if affects_one_node else 1
+                lines = setting.get("lines", [])
+                yield Experiment(preset, name, lines, itertools.cycle(chosen), copies, affects_one_node, recorder)

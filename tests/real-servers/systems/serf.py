@@ -1,0 +1,59 @@
+"""16 Serf agents, which use memberlist with its defaults for a LAN."""
+
+import random
+import re
+from functools import partial
+
+from lab.hosts import Host
+from lab.packages import Packages
+from lab.trials import Experiment, Fault, Trial, Verdicts, until, wait_between
+
+PACKAGES = Packages("Serf", "dpkg-query --show serf", debian="serf")
+
+
+class Cluster:
+    def __init__(self) -> None:
+        self.hosts = [Host() for _ in range(16)]
+        self.dead = {host.name: Verdicts() for host in self.hosts}
+        self.victim = self.hosts[0]
+        self.all_know, self.other_dead = Verdicts(), Verdicts()
+        self.is_crash = False
+
+    def on_line(self, observer: Host, line: str) -> None:
+        if not (event := re.search(r"EventMember(Join|Failed): (h\d+)", line)):
+            return
+        has_failed, verdicts = event[1] == "Failed", self.dead[event[2]]
+        verdicts.note(has_failed, observer)
+        if event[2] != self.victim.name:
+            self.other_dead.note(has_failed)
+        elif has_failed and self.is_crash and len(verdicts.held_by) == len(self.hosts) - 1:
+            self.all_know.note()
+            self.victim.kill()  # After an outage, its own suspicions must not reach the others.
+
+    def start(self, host: Host) -> None:
+        for verdicts in self.dead.values():
+            verdicts.held_by.add(host)
+        join = " ".join(f"-retry-join={other.address}" for other in self.hosts if other.is_running())
+        command = f"serf agent -node={host.name} -bind={host.address} -retry-interval=1s {join}"
+        host.start(command, partial(self.on_line, host))
+
+    async def prepare(self, fault: Fault) -> Trial:
+        for host in self.hosts:
+            if not host.is_running():
+                self.start(host)
+                await wait_between(0, 1)
+        await until(lambda: not any(verdicts.held_by for verdicts in self.dead.values()))
+        await wait_between(8, 12)  # Gossip and the health scores of Lifeguard calm down.
+        self.victim, self.is_crash = random.choice(self.hosts), not fault.length
+        if fault.target == "all":
+            await wait_between(30, 31)
+            return Trial(self.hosts, [{"dead_s": verdicts} for verdicts in self.dead.values()])
+        more = {"all_s": self.all_know} if self.is_crash else {"other_s": self.other_dead}
+        return Trial([self.victim], [{"dead_s": self.dead[self.victim.name], **more}])
+
+
+async def measure(experiment: Experiment) -> None:
+    await experiment.in_parallel(lambda: experiment.repeat(Cluster().prepare, aftermath=6))
+
+
+PRESETS = {"memberlist-lan": measure}
