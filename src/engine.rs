@@ -26,4 +26,4 @@ pub(crate) mod simulation;
 pub(crate) mod traits;
 
 /// Increases with every change that can change results. The changelog describes these changes under "Numbers changed".
-pub(crate) const ENGINE_REVISION: u32 = 5;
+pub(crate) const ENGINE_REVISION: u32 = 6;

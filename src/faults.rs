@@ -8,6 +8,7 @@
 //! `docs/architecture.md` contains a complete example.
 
 mod duration;
+mod monitor_lease;
 mod schedule;
 mod selector;
 #[cfg(test)]
@@ -23,6 +24,7 @@ use crate::engine::traits::{Fault, FaultContext, FaultEvent};
 use crate::logs::ReplayKind;
 use crate::units::time::{Span, Time};
 pub(crate) use crash::CrashProfile;
+pub(crate) use monitor_lease::apply_monitor_lease;
 pub(crate) use schedule::FaultSchedule;
 pub(crate) use selector::{NodeSet, Target};
 pub(crate) use timing::{FaultTiming, StartTimes};

@@ -54,6 +54,9 @@ pub struct Scenario {
     /// What to change next.
     #[serde(rename = "try", skip_serializing_if = "String::is_empty")]
     pub(crate) suggestion: String,
+    /// What a preset is based on.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub evidence: String,
     /// The seed of all random numbers.
     pub(crate) seed: u64,
     /// The simulated time of each run.
@@ -129,6 +132,8 @@ crate::table! {
         notice: Description = default(Description::default()),
         /// What to change next.
         r#try: Description = default(Description::default()),
+        /// What the preset of a real system is based on, such as `"measured against etcd 3.4.23"`.
+        evidence: Description = default(Description::default()),
         /// The seed of all random numbers. The same seed gives the same result on every machine.
         seed: u64 = default(1),
         /// The simulated time of each run.
@@ -266,12 +271,14 @@ impl Scenario {
         let (parameters, rules) = parameters::read_tables(table, document);
         // `[sweep]` is removed before a scenario is read. It is requested here for suggestions.
         table.entry("sweep");
-        let ScenarioKeys { name, about, notice, r#try, seed, duration, warmup, replications } = keys?;
+        let ScenarioKeys { name, about, notice, r#try, evidence, seed, duration, warmup, replications } =
+            keys?;
         Some(Scenario {
             name,
             about: about.0,
             notice: notice.0,
             suggestion: r#try.0,
+            evidence: evidence.0,
             seed,
             duration,
             warmup,

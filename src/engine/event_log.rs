@@ -109,6 +109,10 @@ pub enum MessageStep {
     AttemptBlocked,
     /// TCP sends it again.
     SentAgain,
+    /// It waits at the sender, because earlier packets of its connection were lost or blocked.
+    ConnectionStalled,
+    /// It is lost because its connection is closed.
+    ConnectionClosed,
     /// It waits because the receiver is paused.
     ReceiverPaused,
     /// It is dropped because the receiver is paused and its buffer is full.

@@ -25,8 +25,6 @@ pub(crate) struct Exchange {
     pub interval_start: IntervalStart,
     /// The node whose random numbers determine the jitter.
     pub jitter_of: NodeId,
-    /// Whether other messages use the same links. Over TCP, they can delay each other.
-    pub shares_links: bool,
     /// A timeout that the protocol has in addition to the detector.
     pub protocol_timeout: Option<RoundDeadline>,
 }

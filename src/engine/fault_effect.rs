@@ -78,9 +78,9 @@ pub struct PauseEffect {
     /// smallest number counts.
     #[serde(skip)]
     pub receive_buffer: u32,
-    /// What the process does first when it resumes. Of several pauses, the first one decides.
+    /// What the process does first when it resumes, unless the topology decides. Of several pauses, the first counts.
     #[serde(skip)]
-    pub on_resume: ResumeOrder,
+    pub on_resume: Option<ResumeOrder>,
 }
 
 /// Which part of a process is paused.
@@ -94,12 +94,15 @@ pub enum PauseScope {
 }
 
 /// What a process does first when it resumes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, serde::Deserialize)]
 pub enum ResumeOrder {
     /// It checks the deadlines of the nodes that it watches, which seem to have been silent during the whole
     /// pause. Everything else follows in the order in which it was due.
+    #[default]
+    #[serde(rename = "timers")]
     TimersFirst,
     /// It reads the messages that have arrived, and checks deadlines after that.
+    #[serde(rename = "messages")]
     MessagesFirst,
 }
 

@@ -94,6 +94,8 @@ pub(crate) struct FailureDetector<D: Detector> {
     pub notifications: Vec<Notification>,
     /// Whether the topology reacts to opinions, so that observers must be notified of them.
     notifies_observers: bool,
+    /// See [`Properties::expiry_is_final`].
+    expiry_is_final: bool,
     /// Compares the opinions with the truth.
     pub scorer: Scorer,
 }
@@ -172,6 +174,7 @@ impl<D: Detector> FailureDetector<D> {
                 .map(|limit| Box::new(VerdictQueues::new(limit, cluster.nodes()))),
             notifications: Vec::new(),
             notifies_observers: properties.reacts_to_verdicts,
+            expiry_is_final: properties.expiry_is_final,
             scorer,
         }
     }
@@ -326,6 +329,9 @@ impl<D: Detector> FailureDetector<D> {
         if !self.subjects[slot].is_watched || now > sent.saturating_add(self.policy.max_latency) {
             return None;
         }
+        if self.expiry_is_final && self.awaits_verdict(pair, slot, now) {
+            return None;
+        }
         if self.adjustments.has_channels() {
             return self.heartbeat_received_on_channel(
                 node_order,
@@ -336,6 +342,14 @@ impl<D: Detector> FailureDetector<D> {
             );
         }
         self.record_heartbeat(node_order, pair, Some(slot), (exchange_started, sent), now)
+    }
+
+    /// Whether the deadline of a subject has passed, but it was not declared dead yet.
+    #[cold]
+    fn awaits_verdict(&self, pair: IndexPair, slot: usize, now: Time) -> bool {
+        let WatchedSubject { history, opinion, .. } = &self.subjects[slot];
+        *opinion != Opinion::Dead
+            && now > Self::deadline(&self.policy, &self.adjustments, pair, Some(slot), history)
     }
 
     /// A heartbeat has arrived on one of several channels.

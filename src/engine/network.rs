@@ -6,7 +6,7 @@ mod delivery;
 mod link_overrides;
 pub(crate) mod partitions;
 mod stable_link;
-mod tcp;
+pub(crate) mod tcp;
 
 use std::ops::Range;
 
@@ -16,7 +16,7 @@ use crate::config::{TableReader, default, required};
 use crate::units::time::{Span, Time};
 pub(crate) use delivery::{NetworkState, SendAttempt};
 pub(crate) use stable_link::StableLink;
-pub(crate) use tcp::{SegmentId, Settled, TcpConnections};
+use tcp::ConnectionPolicy;
 
 /// The configuration of the network, shared by all runs.
 #[derive(Debug)]
@@ -31,8 +31,8 @@ pub(crate) struct Network<'a> {
     pub channels: Vec<LinkModel<'a>>,
     /// How many channels must be trusted for a subject to be trusted.
     pub required_channels: u32,
-    /// Whether an observer suspects a node as soon as its TCP connection to it is closed.
-    pub detects_closed_connections: bool,
+    /// How nodes use their TCP connections.
+    pub connections: ConnectionPolicy,
 }
 
 /// How a link treats messages.
@@ -108,8 +108,7 @@ impl BurstLoss {
 pub(crate) enum Transport {
     /// It is not sent again.
     Udp,
-    /// It is sent again after `rto`, then after twice that time, and so on. Messages on a link arrive in
-    /// order.
+    /// It is sent again, and later messages wait for it: see [`tcp`].
     Tcp {
         /// The first retransmission timeout.
         rto: Span,
@@ -130,7 +129,7 @@ impl<'a> Network<'a> {
             overrides: Vec::new(),
             channels: Vec::new(),
             required_channels: 1,
-            detects_closed_connections: false,
+            connections: ConnectionPolicy::KERNEL,
         }
     }
 
@@ -186,7 +185,7 @@ pub(crate) struct Link {
 impl Link {
     /// The id of the link's random streams.
     #[inline]
-    fn stream_id(self) -> u64 {
+    pub(crate) fn stream_id(self) -> u64 {
         self.from << 32 | self.to
     }
 }

@@ -46,6 +46,8 @@ pub enum RandomPurpose {
     BurstLoss = 15,
     /// Whether a message arrives twice. Entity: the link; index: the send time.
     Duplicate = 16,
+    /// How long a client waits before it connects again. Entity: the link; index: the time.
+    Reconnect = 17,
 }
 
 /// All random numbers of one run.

@@ -24,7 +24,8 @@ use super::digest::Digest;
 use super::event_log::{EventFilter, EventLog, MessageStep, RecordedEvents};
 use super::event_queue::Queue;
 use super::monitoring::{DetectorId, FailureDetector, IndexPair, MonitoringPolicy, Notification};
-use super::network::{Network, SegmentId};
+use super::network::Network;
+use super::network::tcp::ConnectionId;
 use super::node_order::{NodeIndex, NodeOrder};
 use super::node_state::{NodeFlag, NodeState};
 use super::outcome::Scorer;
@@ -39,6 +40,7 @@ use fast_path::FastPath;
 use node_context::NodeContext;
 use paused_nodes::TimerPosition;
 use state::SimulationState;
+use tcp_messages::TcpEvent;
 
 /// Everything that determines a run, except the topology and the detectors. Equal runs have equal results on every
 /// machine.
@@ -171,10 +173,8 @@ pub(crate) struct Footprint {
 enum ScheduledEvent<M, T> {
     /// A message arrives. `channel` says on which of several parallel channels it was sent.
     Arrival { channel: u8, in_flight: InFlight<M> },
-    /// A TCP message arrives.
-    TcpArrival(SegmentId),
-    /// The retransmission timeout of a TCP message expires.
-    TcpRetransmit(SegmentId),
+    /// Something happens on a TCP connection.
+    Tcp(ConnectionId, TcpEvent),
     /// The answer "connection refused" arrives at the sender of this message.
     ConnectionRefused(InFlight<M>),
     /// The host of a crashed process sends, or sends again, that a connection is closed.
@@ -310,8 +310,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     fn handle_event(&mut self, event: EventOf<T>) {
         match event {
             ScheduledEvent::Arrival { channel, in_flight } => self.message_arrived(channel, in_flight),
-            ScheduledEvent::TcpArrival(segment_id) => self.tcp_message_arrived(segment_id),
-            ScheduledEvent::TcpRetransmit(segment_id) => self.retransmit(segment_id),
+            ScheduledEvent::Tcp(connection_id, event) => self.handle_tcp_event(connection_id, event),
             ScheduledEvent::ConnectionRefused(in_flight) => self.refusal_arrived(in_flight),
             ScheduledEvent::CloseConnection(close) => self.state.close_connection(close),
             ScheduledEvent::ConnectionClosed(close) => self.connection_closed(close),

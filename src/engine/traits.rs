@@ -14,6 +14,7 @@ pub(crate) use super::fault_effect::{
     PauseEffect, PauseScope, ResumeOrder,
 };
 use super::network::Sampler;
+pub(crate) use super::network::tcp::{DisconnectPolicy, MessageRole};
 pub(crate) use super::observers::{Authority, ObserverGroup, Watches};
 pub(crate) use super::opinion::{Opinion, SuspicionReason};
 pub(crate) use super::outcome::ElectionRole;
@@ -91,6 +92,19 @@ pub(crate) trait Topology: Sync {
     ) {
     }
 
+    /// The host of `peer` has closed its connection to this node, which reacts as `policy` says.
+    fn on_connection_closed(
+        &self,
+        _node: &mut Self::Node,
+        _context: &mut impl Context<Self>,
+        _peer: NodeId,
+        _policy: DisconnectPolicy,
+    ) {
+    }
+
+    /// The process continues after a pause. Its timers and messages follow.
+    fn on_resumed(&self, _node: &mut Self::Node, _context: &mut impl Context<Self>, _pause: Span) {}
+
     /// The names of all kinds of messages that these settings can cause, as tables show them.
     fn message_kinds(&self) -> &'static [&'static str] {
         &["heartbeat"]
@@ -99,6 +113,15 @@ pub(crate) trait Topology: Sync {
     /// The kind of a message, as an index in [`Topology::message_kinds`].
     fn message_kind(_message: &Self::Message) -> usize {
         0
+    }
+
+    /// What a message is for. The name of its kind says that.
+    fn message_role(&self, message: &Self::Message) -> MessageRole {
+        match self.message_kinds()[Self::message_kind(message)] {
+            "heartbeat" | "request" => MessageRole::Request,
+            "reply" => MessageRole::Reply,
+            _ => MessageRole::Other,
+        }
     }
 
     /// How much larger a message is than [`MESSAGE_BYTES`].
@@ -157,6 +180,16 @@ pub struct Properties {
     /// The kind of messages that need the application, and not only the heartbeat thread. If the application is
     /// paused, they wait.
     pub application_message: Option<usize>,
+    /// The kind of messages that the host answers, even while the process is paused.
+    pub host_message: Option<usize>,
+    /// What a process does first after a pause.
+    pub on_resume: ResumeOrder,
+    /// Set if a monitor loses its role in a long fault.
+    pub monitor_lease: Option<MonitorLease>,
+    /// Whether a heartbeat after the deadline is too late, even if no check has noticed the silence yet.
+    pub expiry_is_final: bool,
+    /// Whether an observer can send a probe outside its schedule.
+    pub probes_on_demand: bool,
     /// Which nodes can watch which others.
     pub watches: Watches,
     /// Who can declare a node dead for the cluster.
@@ -182,6 +215,15 @@ pub struct Properties {
     /// The interval of heartbeats if each member sends them in a random phase of its own. Members with similar phases
     /// are then stored close to each other. This makes the simulation faster, and does not change results.
     pub phase_interval: Option<Span>,
+}
+
+/// How a monitor loses its role.
+#[derive(Clone, Copy, Debug)]
+pub struct MonitorLease {
+    /// It keeps the role in faults that last at most this long.
+    pub duration: Span,
+    /// Whether another machine takes over then. Otherwise the monitor starts again after the fault.
+    pub has_successor: bool,
 }
 
 /// Everything that a node can learn and do.

@@ -23,8 +23,7 @@ crate::table! {
         /// How many messages can wait for the paused process. Further ones are dropped.
         receive_buffer: Option<u32> = optional().or("no limit"),
         /// What the process handles first after the pause. Only if the whole process is paused.
-        on_resume: Option<FirstAfterPause> = default(FirstAfterPause::Timers)
-            => (scope == PausedPart::Process).then_some(on_resume),
+        on_resume: Option<ResumeOrder> = optional().or("that of `[topology]`"),
     }
     check Pause::check;
 }
@@ -39,18 +38,7 @@ enum PausedPart {
     Application,
 }
 
-/// What a process does first when it resumes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum FirstAfterPause {
-    /// It handles expired timers, so all other nodes seem to have been silent.
-    Timers,
-    /// It handles the messages that arrived during the pause.
-    Messages,
-}
-
 impl Keyword for PausedPart {}
-impl Keyword for FirstAfterPause {}
 
 impl Pause {
     fn check(&mut self, table: &TableReader<'_>, _: &FaultReadContext<'_>) {
@@ -79,10 +67,7 @@ impl Fault for Pause {
                 PausedPart::Application => PauseScope::Application,
             },
             receive_buffer: self.receive_buffer.unwrap_or(u32::MAX),
-            on_resume: match self.on_resume {
-                Some(FirstAfterPause::Messages) => ResumeOrder::MessagesFirst,
-                Some(FirstAfterPause::Timers) | None => ResumeOrder::TimersFirst,
-            },
+            on_resume: self.on_resume,
         };
         self.schedule.plan(&FaultEffect::Pause(pause), context)
     }

@@ -7,7 +7,7 @@ use crate::config::{TableReader, default, optional, required};
 use crate::engine::cluster::{Cluster, NodeId};
 use crate::engine::traits::{
     BlockedDirection, Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent, FaultTarget,
-    NetworkPartition, PauseEffect, PauseScope, ResumeOrder,
+    NetworkPartition, PauseEffect, PauseScope,
 };
 use crate::logs::ReplayKind;
 use crate::units::time::{Span, Time};
@@ -68,7 +68,7 @@ impl ReplayEvent {
                 (FaultTarget::Node(node), FaultEffect::Partition(Arc::new(isolation)))
             }
             ReplayKind::Pause => {
-                let (scope, on_resume) = (PauseScope::Process, ResumeOrder::TimersFirst);
+                let (scope, on_resume) = (PauseScope::Process, None);
                 (
                     FaultTarget::Node(node),
                     FaultEffect::Pause(PauseEffect { scope, receive_buffer: u32::MAX, on_resume }),

@@ -48,17 +48,17 @@ fn each_fault_has_the_effect_that_its_keys_describe() {
         (
             "kind = 'pause'\nnodes = 'n3'",
             "Node(NodeId(3))",
-            "Pause(PauseEffect { scope: Process, receive_buffer: 4294967295, on_resume: TimersFirst })",
+            "Pause(PauseEffect { scope: Process, receive_buffer: 4294967295, on_resume: None })",
         ),
         (
             "kind = 'pause'\nnodes = 'm1'\nreceive_buffer = 0\non_resume = 'messages'",
             "Node(NodeId(11))",
-            "Pause(PauseEffect { scope: Process, receive_buffer: 0, on_resume: MessagesFirst })",
+            "Pause(PauseEffect { scope: Process, receive_buffer: 0, on_resume: Some(MessagesFirst) })",
         ),
         (
             "kind = 'pause'\nnodes = 'n3'\nscope = 'application'\nreceive_buffer = 9",
             "Node(NodeId(3))",
-            "Pause(PauseEffect { scope: Application, receive_buffer: 9, on_resume: TimersFirst })",
+            "Pause(PauseEffect { scope: Application, receive_buffer: 9, on_resume: None })",
         ),
         (
             "kind = 'slow'\nnodes = 'm0'\nadded_delay = '5ms'",

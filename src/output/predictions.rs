@@ -1,7 +1,9 @@
 //! A table of what theory predicts for several scenarios.
 
+use std::collections::BTreeMap;
+
 use crate::metrics::DetectedBy;
-use crate::report::{Block, DataTable, Report, ReportTable};
+use crate::report::{Block, DataTable, Report, ReportTable, push_wrapped};
 use crate::scenario::Scenario;
 use crate::theory::{PredictedValue, Prediction, timeout_range};
 use crate::units::numbers::{format_number, format_seconds, format_seconds_in_one_unit, precise_number};
@@ -16,6 +18,7 @@ pub(crate) struct SystemPrediction {
     /// The shortest and the longest timeout.
     timeout: Option<MinMax<Span>>,
     prediction: Prediction,
+    evidence: String,
 }
 
 impl SystemPrediction {
@@ -27,6 +30,7 @@ impl SystemPrediction {
             interval: scenario.heartbeat_timing().interval,
             timeout: timeout_range(scenario),
             prediction: Prediction::of(scenario),
+            evidence: scenario.evidence.clone(),
         }
     }
 
@@ -67,6 +71,7 @@ impl SystemPrediction {
             row.push(precise_number(value.number().unwrap_or(f64::NAN)));
             row.push(value_kind(value).to_owned());
         }
+        row.push(self.evidence.clone());
         row
     }
 }
@@ -149,10 +154,26 @@ pub(crate) fn predictions_report(all: &[SystemPrediction]) -> Report {
     ];
     let table = ReportTable::new(&columns, all.iter().map(SystemPrediction::cells).collect());
     let data = DataTable::new(&COLUMNS, all.iter().map(SystemPrediction::row).collect());
-    Report { data, ..Report::of_blocks(vec![Block::Table(table), Block::Lines(LEGEND.to_owned())]) }
+    Report {
+        data,
+        ..Report::of_blocks(vec![Block::Table(table), Block::Lines(LEGEND.to_owned()), by_evidence(all)])
+    }
 }
 
-const COLUMNS: [&str; 13] = [
+/// The names of the systems, grouped by what their presets are based on.
+fn by_evidence(all: &[SystemPrediction]) -> Block {
+    let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for system in all {
+        groups.entry(&system.evidence).or_default().push(&system.name);
+    }
+    let mut lines = String::new();
+    for (evidence, names) in groups.iter().rev() {
+        push_wrapped(&mut lines, "", &format!("{evidence}: {}", names.join(" ")));
+    }
+    Block::Lines(lines)
+}
+
+const COLUMNS: [&str; 14] = [
     "scenario",
     "nodes",
     "interval_s",
@@ -166,6 +187,7 @@ const COLUMNS: [&str; 13] = [
     "detection_s_worst_known",
     "messages_per_s",
     "messages_per_s_known",
+    "evidence",
 ];
 
 /// The explanation below the table of predictions.

@@ -41,7 +41,15 @@ pub(super) fn cluster_text(scenario: &Scenario) -> String {
         0 | 1 => String::new(),
         count => format!(", over {count} channels"),
     };
-    format!("{traffic}{channels}. {}.", rule_text(scenario))
+    format!("{traffic}{channels}. {}.{}", rule_text(scenario), evidence_text(scenario))
+}
+
+/// What a preset is based on, as a further sentence.
+pub(super) fn evidence_text(scenario: &Scenario) -> String {
+    match scenario.evidence.as_str() {
+        "" => String::new(),
+        evidence => format!(" The preset is {evidence}."),
+    }
 }
 
 fn rule_text(scenario: &Scenario) -> String {

@@ -39,10 +39,10 @@ pub(crate) fn tuning_report(tuning: &Tuning) -> Report {
         question: "Which interval and which timeout?".to_owned(),
         answer: answer(tuning),
         setup: format!(
-            "Scenario {} with {}, {}.",
+            "Scenario {} with {}, {}.{}",
             scenario.name,
             counted(scenario.cluster().members.into(), "node"),
-            scenario.conditions_text()
+            scenario.conditions_text(), super::setup::evidence_text(scenario)
         ),
         overview,
         details: vec![Section::new(

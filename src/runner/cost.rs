@@ -87,6 +87,7 @@ impl RunCost {
             + members * in_flight * cost.payload_bytes * QUEUE_SLACK
             + queued_events * footprint.event as f64 * QUEUE_SLACK
             + copies.link_state_bytes(links, nodes)
+            + copies.connection_bytes(links.min(members * in_flight))
             + fault_changes * BYTES_PER_CHANGE
             + seconds * (kinds * BYTES_PER_COUNT + size_of::<Vec<u64>>() as f64)
             + FIXED_BYTES
@@ -218,17 +219,21 @@ impl MessageCopies<'_> {
         if self.network.channels.is_empty() { travels.fold(0.0, f64::max) } else { travels.sum() }
     }
 
-    /// Memory for the state of links (burst state, TCP streams) and, for each node, whether its links have overrides.
+    /// Memory for TCP connections. Only those with messages in flight need any.
+    fn connection_bytes(&self, busy_links: f64) -> f64 {
+        const BYTES_PER_CONNECTION: f64 = 700.0;
+        let has_tcp = self.network.deliveries().any(|delivery| delivery.transport() != Transport::Udp);
+        if has_tcp { busy_links * BYTES_PER_CONNECTION } else { 0.0 }
+    }
+
+    /// Memory for the state of links with bursts and, for each node, whether its links have overrides.
     fn link_state_bytes(&self, links: f64, nodes: f64) -> f64 {
         let network = self.network;
         const BYTES_PER_NAME: f64 = 48.0;
         const BYTES_PER_CHAIN: f64 = 2.0 + BYTES_PER_NAME;
-        const BYTES_PER_STREAM: f64 = 40.0 + BYTES_PER_NAME;
         const BYTES_PER_NODE: f64 = 16.0;
         let has_chains = network.deliveries().any(|delivery| delivery.bursts.is_some());
-        let has_streams = network.deliveries().any(|delivery| delivery.transport() != Transport::Udp);
-        let each =
-            if has_chains { BYTES_PER_CHAIN } else { 0.0 } + if has_streams { BYTES_PER_STREAM } else { 0.0 };
+        let each = if has_chains { BYTES_PER_CHAIN } else { 0.0 };
         let overrides = if network.links.is_empty() { 0.0 } else { nodes * BYTES_PER_NODE };
         links * self.sent * each + overrides
     }

@@ -8,7 +8,7 @@ use crate::engine::monitoring::{MonitoringPolicy, VerdictPolicy};
 use crate::engine::rng::RandomStreams;
 use crate::engine::simulation::{EngineOutput, Footprint, Run, footprint, simulate};
 use crate::engine::traits::Topology;
-use crate::faults::plan_all;
+use crate::faults::{apply_monitor_lease, plan_all};
 use crate::logs::ReplayKind;
 use crate::metrics::{PossibleEvents, RunRecord};
 use crate::scenario::Scenario;
@@ -56,10 +56,14 @@ impl ScenarioRunner<'_> {
         let cluster = scenario.cluster();
         let random_streams = RandomStreams::new(scenario.seed, u64::from(run));
         let end = Time::ZERO + scenario.duration;
+        let mut faults = plan_all(&scenario.faults, &cluster, end, random_streams);
+        if let Some(lease) = scenario.topology_properties().monitor_lease {
+            apply_monitor_lease(&mut faults, lease, cluster);
+        }
         let setup = Run {
             cluster,
             network: &scenario.network.to_network(),
-            faults: &plan_all(&scenario.faults, &cluster, end, random_streams),
+            faults: &faults,
             random_streams,
             count_from: Time::ZERO + scenario.warmup,
             end,

@@ -9,10 +9,13 @@ use crate::config::{
     self, FromValue, Keyword, Table, TableDeclaration, TableReader, Value, ValuePosition, ValueType,
     optional, required,
 };
+use crate::engine::network::tcp::{ConnectionPolicy, DisconnectPolicy};
 use crate::engine::network::{LinkOverride, Network, Transport};
 use crate::engine::traits::Properties;
 use crate::error::printable;
 use crate::faults::{FaultReadContext, NodeSet};
+use crate::units::range::MinMax;
+use crate::units::time::Span;
 pub(crate) use delivery::DeliveryConfig;
 
 crate::table! {
@@ -21,7 +24,15 @@ crate::table! {
         /// The properties of all links and channels that have no others.
         #[serde(flatten)]
         pub default: DeliveryConfig => context.default.clone(),
-        /// What an observer does when a connection is closed. Only with `"tcp"`.
+        /// Whether heartbeats and probes share a connection, or each opens its own. Only with `"tcp"`.
+        connection: Option<ConnectionUse> = optional().or("`\"lasting\"`"),
+        /// A lasting connection is replaced if a message is stuck on it for this long.
+        reconnect_after: Option<Span> = optional().above(0).or("`\"925s\"`"),
+        /// The minimum and the maximum wait before the new connection is opened.
+        reconnect_delay: Option<MinMax<Span>> = optional().or("no wait"),
+        /// A new connection is replaced, too, if its handshake takes this long.
+        connect_timeout: Option<Span> = optional().above(0).or("`\"131s\"`"),
+        /// What an observer does when the other end closes a lasting connection.
         pub on_disconnect: Option<DisconnectPolicy> = optional().or("`\"ignore\"`"),
         /// How many channels must deliver heartbeats for a node to be trusted.
         pub required_channels: Option<u32> = optional().at_least(1).or("`1`").needs("channels"),
@@ -35,16 +46,17 @@ crate::table! {
     check NetworkConfig::check;
 }
 
-/// What an observer does when the connection to a node is closed.
+/// How long a connection is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum DisconnectPolicy {
-    /// Nothing.
-    Ignore,
-    /// It suspects the node at once.
-    Suspect,
+enum ConnectionUse {
+    /// Until it fails.
+    Lasting,
+    /// For one heartbeat or probe, and its reply.
+    PerRequest,
 }
 
+impl Keyword for ConnectionUse {}
 impl Keyword for DisconnectPolicy {}
 
 crate::table! {
@@ -103,12 +115,57 @@ impl NetworkConfig {
 
     fn check(&mut self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
         self.check_channels(table, context);
+        self.check_connections(table, context);
+        if self.on_disconnect.is_some() {
+            self.check_disconnect_policy(table, context);
+        }
+    }
+
+    fn check_connections(&self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
+        let has_tcp = self.deliveries().any(|delivery| delivery.transport() != Transport::Udp);
+        let reject = |key: &str, setting: &str, instead: &str| {
+            if table.has(key) {
+                table.report(
+                    key,
+                    format!("`{key}` has no effect with {setting}"),
+                    format!("write {instead}, or delete {key}"),
+                );
+            }
+        };
+        let for_reconnecting = ["reconnect_after", "reconnect_delay", "connect_timeout"].into_iter();
+        if !has_tcp && context.default_is_valid {
+            for key in for_reconnecting.chain(["connection"]) {
+                reject(key, "transport = \"udp\"", "transport = \"tcp\"");
+            }
+        } else if self.connections().is_per_request {
+            for key in for_reconnecting.chain(["on_disconnect"]) {
+                reject(key, "connection = \"per-request\"", "connection = \"lasting\"");
+            }
+        }
+        let has_fixed_peers =
+            |topology: &Properties| !topology.relays_heartbeats && !topology.detects_failures_itself();
+        if self.connections().is_per_request
+            && context.topology.is_some_and(|(_, topology)| !has_fixed_peers(topology))
+        {
+            table.report(
+                "connection",
+                "gossip and SWIM can only use lasting connections",
+                "delete connection",
+            );
+        }
+        if self.connections().connect_timeout < Span::from_millis(10) {
+            let reason = "with such a short connect_timeout, nodes would do nothing but connect";
+            table.report("connect_timeout", reason, "write at least \"10ms\"");
+        }
+        if let Some(MinMax { min, max }) = self.reconnect_delay.filter(|delay| delay.min > delay.max) {
+            let reason = format!("the minimum wait {min} is longer than the maximum {max}");
+            table.report("reconnect_delay", reason, "write the shorter one first");
+        }
+    }
+
+    fn check_disconnect_policy(&self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
         let has_channels = !self.channels.is_empty();
         let has_connections = self.default.transport() != Transport::Udp && !has_channels;
-        if self.on_disconnect.is_none() {
-            self.on_disconnect = has_connections.then_some(DisconnectPolicy::Ignore);
-            return;
-        }
         let help = "delete on_disconnect";
         if has_channels {
             table.report("on_disconnect", "`on_disconnect` has no effect with [[network.channels]]", help);
@@ -120,6 +177,12 @@ impl NetworkConfig {
                 "`on_disconnect` has no effect: topology kind \"{kind}\" keeps no connections to watched nodes"
             );
             table.report("on_disconnect", reason, help);
+        } else if self.on_disconnect == Some(DisconnectPolicy::Probe)
+            && context.topology.is_some_and(|(_, topology)| !topology.probes_on_demand)
+        {
+            let reason =
+                "on_disconnect = \"probe\" needs topology kind \"pull\" with schedule = \"fixed-rate\"";
+            table.report("on_disconnect", reason, "write \"suspect\", or delete on_disconnect");
         }
     }
 
@@ -164,7 +227,19 @@ impl NetworkConfig {
             overrides: links.collect(),
             channels: self.channels.iter().map(|channel| channel.delivery.to_engine()).collect(),
             required_channels: self.required_channels.unwrap_or(1),
-            detects_closed_connections: self.suspects_on_close(),
+            connections: self.connections(),
+        }
+    }
+
+    /// How nodes use their TCP connections.
+    pub(crate) fn connections(&self) -> ConnectionPolicy {
+        let kernel = ConnectionPolicy::KERNEL;
+        ConnectionPolicy {
+            is_per_request: self.connection == Some(ConnectionUse::PerRequest),
+            reconnect_after: self.reconnect_after.unwrap_or(kernel.reconnect_after),
+            reconnect_delay: self.reconnect_delay.unwrap_or(kernel.reconnect_delay),
+            connect_timeout: self.connect_timeout.unwrap_or(kernel.connect_timeout),
+            on_disconnect: self.on_disconnect.unwrap_or(kernel.on_disconnect),
         }
     }
 
@@ -175,9 +250,9 @@ impl NetworkConfig {
         default.into_iter().chain(links).chain(self.channels.iter().map(|channel| &channel.delivery))
     }
 
-    /// Whether observers suspect a node as soon as the connection to it is closed.
-    pub(crate) fn suspects_on_close(&self) -> bool {
-        self.on_disconnect == Some(DisconnectPolicy::Suspect)
+    /// Whether observers react when the connection to a node is closed.
+    pub(crate) fn reacts_to_close(&self) -> bool {
+        self.connections().on_disconnect != DisconnectPolicy::Ignore
     }
 
     /// Whether a message can be lost.

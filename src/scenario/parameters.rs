@@ -47,6 +47,9 @@ crate::table! {
         line: Description = required("session.timeout.ms={}"),
         /// Where this line belongs.
         place: Description = required("consumer.properties"),
+        /// Further lines without which it does not take effect.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        needs: Vec<NeededLine> = config::default(Vec::new()),
         /// Its value; `None` if the scenario no longer has its keys.
         #[serde(skip)]
         pub value: Option<f64> => None,
@@ -72,6 +75,18 @@ crate::table! {
         key: String = required("detector.check.every"),
         /// A formula of parameters.
         to: Formula = required("session.timeout.ms / 8"),
+    }
+}
+
+crate::table! {
+    /// A line that must be pasted together with that of a parameter.
+    struct NeededLine {
+        /// The line. `{}` stands for the number of the parameter.
+        line: Description = required("maxSessionTimeout={}"),
+        /// Where it belongs.
+        place: Option<Description> = optional().or("that of the parameter"),
+        /// A condition for parameters.
+        when: Option<Formula> = optional().or("always"),
     }
 }
 
@@ -116,6 +131,17 @@ impl Parameter {
     pub(crate) fn format(&self, value: f64) -> String {
         let rest = self.line.0.split_once("{}").map_or("", |(_, rest)| rest);
         precise_number(value) + rest.split(|c: char| !c.is_alphabetic()).next().unwrap_or_default()
+    }
+
+    /// Its own line and those that it needs, each after its place.
+    fn lines(&self, values: &Values<'_>) -> Vec<[&str; 2]> {
+        let mut lines = vec![[self.place.0.as_str(), &self.line.0]];
+        for NeededLine { line, place, when } in &self.needs {
+            if when.as_ref().is_none_or(|when| when.matches(values) == Ok(Some(true))) {
+                lines.push([&place.as_ref().unwrap_or(&self.place).0, &line.0]);
+            }
+        }
+        lines
     }
 
     /// Its value, unless that is the default.
@@ -182,7 +208,8 @@ fn check_formulas(parameters: &[Parameter], rules: &[Rule], diagnostics: &Diagno
     let defaults =
         Values(parameters.iter().map(|one| (one.name.as_str(), one.with_unit(one.default))).collect());
     let of_keys = parameters.iter().flat_map(|parameter| &parameter.sets).map(|dependent| &dependent.to);
-    for formula in of_keys.chain(rules.iter().map(|rule| &rule.when)) {
+    let of_lines = parameters.iter().flat_map(|parameter| &parameter.needs).flat_map(|needed| &needed.when);
+    for formula in of_keys.chain(of_lines).chain(rules.iter().map(|rule| &rule.when)) {
         if let Some(unknown) = formula.paths.iter().find(|path| defaults.lookup(&path.steps).is_none()) {
             let help = format!("the parameters are {}", names(parameters));
             diagnostics.add(
@@ -306,16 +333,17 @@ impl Scenario {
     }
 
     /// The configuration of the real system: its interval, its timeout, and all other parameters that were changed.
-    pub(crate) fn lines_to_paste(&self) -> Vec<String> {
-        let (mut lines, mut place) = (Vec::new(), "");
+    pub fn lines_to_paste(&self) -> Vec<String> {
+        let (mut lines, mut last_place, values) = (Vec::new(), "", Values::of(&self.parameters));
         for parameter in &self.parameters {
             let value = if parameter.role.is_some() { parameter.value } else { parameter.changed_value() };
             let Some(value) = value else { continue };
-            if place != parameter.place.0 {
-                place = &parameter.place.0;
-                lines.push(format!("# {place}"));
+            for [place, line] in parameter.lines(&values) {
+                if std::mem::replace(&mut last_place, place) != place {
+                    lines.push(format!("# {place}"));
+                }
+                lines.push(line.replace("{}", &precise_number(value)));
             }
-            lines.push(parameter.line.0.replace("{}", &precise_number(value)));
         }
         lines
     }

@@ -29,6 +29,11 @@ impl Scenario {
         }
     }
 
+    /// Whether each heartbeat or probe waits for a TCP handshake.
+    pub(crate) fn has_handshakes(&self) -> bool {
+        self.network.connections().is_per_request && self.topology_properties().host_message.is_none()
+    }
+
     /// Whether a fault has no effect: it pauses only the application, and heartbeats do not depend on that.
     pub(crate) fn has_no_effect(&self, fault: &FaultConfig) -> bool {
         let keeps_heartbeats = matches!(fault, FaultConfig::Pause(pause) if pause.keeps_heartbeats());

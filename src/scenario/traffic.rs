@@ -15,6 +15,7 @@ impl Scenario {
             about: String::new(),
             notice: String::new(),
             suggestion: String::new(),
+            evidence: String::new(),
             detector: DetectorConfig::disabled(),
             verdict: VerdictConfig { policy: None },
             expectations: Vec::new(),

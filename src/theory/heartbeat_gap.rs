@@ -39,6 +39,7 @@ impl HeartbeatGap {
             WaitsFor::Reply(_) if scenario.network.can_lose_messages() => {
                 return Err("after a lost message, the next heartbeat is later".to_owned());
             }
+            WaitsFor::Reply(_) if scenario.has_handshakes() => latency_range(scenario).times(4.0),
             WaitsFor::Reply(_) => latency_range(scenario).times(2.0),
             WaitsFor::ReplyTimeout(timeout) => MinMeanMax::constant(timeout.seconds()),
             WaitsFor::Unknown => return Err("heartbeats are not sent at a fixed interval".to_owned()),

@@ -22,6 +22,11 @@ pub(super) fn detection_claims(
     if scenario.network.can_lose_messages() || !scenario.network.links.is_empty() {
         return why("with packet loss, a leader may be replaced before it crashes");
     }
+    if scenario.network.reacts_to_close()
+        && scenario.faults.iter().any(|fault| fault.crash_profile().refuses_connections)
+    {
+        return why("a closed connection reveals the crash before the timeout");
+    }
     let schedule = scenario.topology_model().heartbeat_schedule;
     if !schedule.is_fixed_rate_in_random_phase() {
         return why("the leader does not send heartbeats at a fixed interval");

@@ -88,12 +88,15 @@ impl Observer<'_> {
         let MinMeanMax { min: min_latency, max: max_latency, .. } = self.latency;
         let varies = self.loss > 0.0 || min_latency < max_latency;
         let probe_timeout = scenario.heartbeat_timing().probe_timeout;
+        let trips = if scenario.has_handshakes() { 4.0 } else { 2.0 };
         let is_planned = |fault: &FaultConfig| fault.crash_profile().start_window.seconds() < self.gap.mean;
         if scenario.topology_properties().capacity.is_some() {
             Some("heartbeats wait in a queue")
         } else if detector.learns() && (varies || !self.gap.is_interval) {
             Some("the detector learns its timeout from the heartbeats")
-        } else if probe_timeout.is_some_and(|timeout| 2.0 * max_latency > timeout.seconds()) {
+        } else if scenario.has_handshakes() && (varies || !detector.counts_probes()) {
+            Some("a handshake delays each message")
+        } else if probe_timeout.is_some_and(|timeout| trips * max_latency > timeout.seconds()) {
             Some("a reply may arrive after the probe timeout")
         } else if probe_timeout.is_some() && !detector.counts_probes() && min_latency < max_latency {
             Some("the latency of a probe also delays its reply")
@@ -113,7 +116,7 @@ impl Observer<'_> {
             if !fault.is_crash() {
                 return Some(format!("a fault of kind {} may delay or lose heartbeats", fault.kind()));
             }
-            if fault.crash_profile().refuses_connections && scenario.network.suspects_on_close() {
+            if fault.crash_profile().refuses_connections && scenario.network.reacts_to_close() {
                 return Some("a closed connection reveals the crash before the timeout".to_owned());
             }
             if fault.implementation().affects_observers(&cluster) {
@@ -143,6 +146,10 @@ impl Observer<'_> {
     fn latency_term(&self) -> MinMeanMax {
         let MinMeanMax { min, mean, max } = self.latency;
         match self.timeout.latency_sign {
+            // The last answered probe arrived a round trip later, but the next one does not start later.
+            sign if self.scenario.has_handshakes() && self.gap.is_interval => {
+                MinMeanMax::constant((sign - 2.0) * mean)
+            }
             0.0 => MinMeanMax::constant(0.0),
             1.0 => MinMeanMax { min, mean, max },
             _ => MinMeanMax { min: -max, mean: -mean, max: -min },

@@ -39,6 +39,9 @@ crate::table! {
         /// Whether the monitor chooses the time of the next heartbeat, and announces it in its acknowledgement.
         #[serde(skip_serializing_if = "std::ops::Not::not")]
         announce: bool = default(false),
+        /// Whether a heartbeat after the timeout is refused, even before the next check. Only with `acknowledge`.
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        expiry_is_final: bool = default(false),
     }
     check Centralized::check;
 }
@@ -108,6 +111,10 @@ impl Centralized {
             let reason = "`ack_timeout` has no effect, because the next heartbeat does not wait for a reply";
             let help = "write acknowledge = true and schedule = \"fixed-delay\", or remove ack_timeout";
             table.report("ack_timeout", reason, help);
+        }
+        if self.expiry_is_final && !self.acknowledge {
+            let reason = "without replies, a monitor cannot refuse a heartbeat";
+            table.report("expiry_is_final", reason, "write acknowledge = true, or remove expiry_is_final");
         }
         if self.announce && (!waits_for_reply || self.heartbeat_schedule.has_no_jitter()) {
             let reason = "`announce` needs jitter, and heartbeats that wait for a reply";
@@ -353,6 +360,7 @@ impl Topology for Centralized {
     fn properties(&self, cluster: Cluster) -> Properties {
         Properties {
             reacts_to_verdicts: self.monitors.need_votes() || self.monitors.have_standbys(),
+            expiry_is_final: self.expiry_is_final,
             // Otherwise members also receive messages from monitors.
             supports_channels: !self.acknowledge && !self.monitors.have_standbys(),
             ..self.monitors.properties(cluster, &self.heartbeat_schedule)
@@ -441,7 +449,6 @@ impl Topology for Centralized {
     ) -> Option<Exchange> {
         let HeartbeatTimer(due_time) = timer;
         let mut exchange = self.heartbeat_schedule.exchange(view.me, due_time);
-        exchange.shares_links = self.acknowledge && self.monitors.are_watched();
         match view.state.as_deref() {
             Some(RoleState::Monitor(_)) if timer == MONITOR_TIMER => return None,
             Some(RoleState::Monitor(_)) => receivers.extend(view.cluster.all_members()),

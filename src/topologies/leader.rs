@@ -25,11 +25,11 @@ use super::{
     Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel,
     TopologyReadContext, TrafficPattern,
 };
-use crate::config::{Keyword, TableReader, default};
+use crate::config::{Keyword, TableReader, default, optional};
 use crate::engine::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::exchange::{ClusterView, Exchange, RoundTimes};
 use crate::engine::traits::{
-    Authority, Context, ElectionRole, Opinion, PayloadId, Properties, Topology, Watches,
+    Authority, Context, DisconnectPolicy, ElectionRole, Opinion, PayloadId, Properties, Topology, Watches,
 };
 use crate::topologies::shared::heartbeat_schedule::Phase;
 use crate::units::range::MinMax;
@@ -49,6 +49,14 @@ crate::table! {
         check_quorum: bool = default(false),
         /// Who sends heartbeats: the leader, or every node to every other.
         heartbeats: HeartbeatSenders = default(HeartbeatSenders::Leader),
+        /// Set if election timeouts count ticks of this length. Ticks stop while a node is paused.
+        tick: Option<Span> = optional().above(0),
+        /// Who becomes candidate: the first node whose timeout expires, or the highest of those without a leader.
+        candidate: CandidateRule = default(CandidateRule::First),
+        /// How long a candidate needs to store its own vote, or waits for a higher one.
+        election_delay: Span = default(Span::ZERO),
+        /// Whether the leader declares silent followers dead for the cluster.
+        pub evict_followers: bool = default(true),
     }
     check Leader::check;
 }
@@ -63,7 +71,18 @@ enum HeartbeatSenders {
     All,
 }
 
+/// Who becomes candidate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum CandidateRule {
+    /// Every node whose timeout expires. Votes can be split.
+    First,
+    /// The node with the highest number, as soon as a majority has no leader.
+    Highest,
+}
+
 impl Keyword for HeartbeatSenders {}
+impl Keyword for CandidateRule {}
 
 /// At least three intervals, and twice as much for the maximum, are usual. If the minimum is close to the interval,
 /// there are unnecessary elections. If the range is narrow, several candidates start at once and split the votes.
@@ -104,6 +123,8 @@ pub(crate) enum Timer {
     ElectionTimeout,
     /// A leader must check whether a majority still replies.
     CheckQuorum,
+    /// The election delay is over that began in this term.
+    ElectionDelay(u32),
 }
 
 /// How much each dead node adds to the size of a heartbeat.
@@ -126,6 +147,10 @@ impl Leader {
                 reason,
                 format!("write election_timeout = [\"{min}\", \"{max}\"]"),
             );
+        }
+        if self.candidate == CandidateRule::Highest && !self.pre_vote {
+            let reason = "without pre-votes, a node cannot know which others have no leader";
+            table.report("candidate", reason, "write pre_vote = true, or remove candidate");
         }
         if self.heartbeat_schedule.phase == Phase::Aligned && self.heartbeats == HeartbeatSenders::Leader {
             let reason = "heartbeats start when a leader is elected, so they cannot be aligned";
@@ -256,6 +281,28 @@ impl Topology for Leader {
             Timer::Heartbeat(_) => (), // From an earlier term as leader.
             Timer::ElectionTimeout => self.on_election_timeout(state, context),
             Timer::CheckQuorum => self.on_quorum_check(state, context),
+            Timer::ElectionDelay(term) => self.after_election_delay(state, context, term),
+        }
+    }
+
+    fn on_connection_closed(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        peer: NodeId,
+        _: DisconnectPolicy,
+    ) {
+        if state.leader == Some(peer) && self.may_vote(state, context) {
+            self.look_for_leader(state, context);
+        }
+    }
+
+    fn on_resumed(&self, state: &mut MemberState, context: &mut impl Context<Self>, pause: Span) {
+        // One tick waits for the process. All others are lost.
+        let Some(tick) = self.tick.filter(|tick| pause > *tick) else { return };
+        state.postpone_timeouts(pause - tick);
+        if self.check_quorum && state.role == ElectionRole::Leader {
+            state.next_quorum_check = context.wake_at(state.next_quorum_check, Timer::CheckQuorum);
         }
     }
 
@@ -266,7 +313,7 @@ impl Topology for Leader {
         subject: NodeId,
         opinion: Opinion,
     ) {
-        if state.role != ElectionRole::Leader {
+        if state.role != ElectionRole::Leader || !self.evict_followers {
             return;
         }
         if opinion == Opinion::Dead {
@@ -314,6 +361,7 @@ impl Topology for Leader {
             Timer::ElectionTimeout => 0,
             Timer::CheckQuorum => 1,
             Timer::Heartbeat(_) => 2,
+            Timer::ElectionDelay(_) => 3,
         }
     }
 }

@@ -356,8 +356,8 @@ impl Topology for Peers {
         receivers: &mut Vec<NodeId>,
     ) -> Option<Exchange> {
         let Timer::Heartbeat(due_time) = timer else { return None };
-        let shares_links = self.quorum.needs_votes() || self.direction == HeartbeatDirection::Pull;
-        let exchange = Exchange { shares_links, ..self.heartbeat_schedule.exchange(view.me, due_time) };
+
+        let exchange = self.heartbeat_schedule.exchange(view.me, due_time);
         let numbers = 0..self.observers_per_member();
         let Some(probe_timeout) = self.probe_timeout else {
             receivers.extend(numbers.map(|number| self.observer(view.state, view.me, number)));

@@ -18,7 +18,7 @@ use super::{
 use crate::config::{Keyword, TableReader, default, optional};
 use crate::engine::cluster::{Cluster, NodeId};
 use crate::engine::exchange::{ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning};
-use crate::engine::traits::{Context, Opinion, Properties, Topology};
+use crate::engine::traits::{Context, DisconnectPolicy, Opinion, Properties, Topology};
 use crate::units::time::{Span, Time};
 
 crate::table! {
@@ -31,7 +31,7 @@ crate::table! {
         /// How long a monitor waits for a reply. Later ones are ignored.
         probe_timeout: Span = optional::<Span>().above(0).or("`\"1s\"`, at most `interval`")
             => probe_timeout.unwrap_or(Span::SECOND.min(heartbeat_schedule.interval)),
-        /// Which part of a node replies. The application may hang.
+        /// Which part of a node replies. The host also replies for a paused process, and the application may hang.
         answered_by: ProbeDepth = default(ProbeDepth::Process),
     }
     check Pull::check;
@@ -41,6 +41,8 @@ crate::table! {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum ProbeDepth {
+    /// The kernel, which accepts a connection even if the process is paused.
+    Host,
     /// A thread of the process that does nothing else. It replies even if the application hangs.
     Process,
     /// The application, so that a hanging application is detected.
@@ -196,6 +198,9 @@ impl Topology for Pull {
         const REQUEST: usize = 0;
         Properties {
             polls_subjects: true,
+            // With a fixed delay, each further probe would start a second series.
+            probes_on_demand: self.heartbeat_schedule.schedule == IntervalMode::FixedRate,
+            host_message: (self.answered_by == ProbeDepth::Host).then_some(REQUEST),
             application_message: (self.answered_by == ProbeDepth::Application).then_some(REQUEST),
             ..self.monitors.properties(cluster, &self.heartbeat_schedule)
         }
@@ -319,6 +324,18 @@ impl Topology for Pull {
         }
     }
 
+    fn on_connection_closed(
+        &self,
+        state: &mut State,
+        context: &mut impl Context<Self>,
+        peer: NodeId,
+        policy: DisconnectPolicy,
+    ) {
+        if let (DisconnectPolicy::Probe, Some(prober)) = (policy, state) {
+            self.send_probe(prober, context, peer);
+        }
+    }
+
     fn exchange(
         &self,
         view: &ClusterView<'_, State>,
@@ -334,7 +351,6 @@ impl Topology for Pull {
         let kind = Self::message_kind(&Message::ProbeReply(view.now));
         Some(Exchange {
             reply: Some(Reply { kind, meaning: ReplyMeaning::Reply, timeout: Some(self.probe_timeout) }),
-            shares_links: self.monitors.are_watched(),
             interval_start: self.heartbeat_schedule.interval_start(IntervalStart::Reply),
             ..self.heartbeat_schedule.exchange(schedule_owner(view.me, subject), due_time)
         })

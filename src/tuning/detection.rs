@@ -27,7 +27,7 @@ pub(super) fn has_formula(scenario: &Scenario) -> bool {
     let is_simple = match topology.detection {
         DetectionModel::Observers { quorum: 1, .. } => true,
         DetectionModel::Observers { .. } | DetectionModel::Reports { .. } => {
-            scenario.network.default.mean_loss() <= MAX_LOSS
+            scenario.network.default.packet_loss() <= MAX_LOSS
         }
         _ => false,
     };

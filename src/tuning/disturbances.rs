@@ -90,8 +90,8 @@ impl Disturbances {
             let worst = network.deliveries().max_by(|one, other| measure(one).total_cmp(&measure(other)));
             worst.unwrap_or(&network.default)
         };
-        let lossiest = worst(DeliveryConfig::mean_loss);
-        let loss = lossiest.mean_loss();
+        let lossiest = worst(DeliveryConfig::packet_loss);
+        let loss = lossiest.packet_loss();
         let conditions = scenario.conditions.as_ref();
         let counted = conditions
             .filter(|conditions| conditions.loss == lossiest.loss)
@@ -111,7 +111,8 @@ impl Disturbances {
             is_loss_assumed: counted == Some(0),
             retransmission: match lossiest.transport() {
                 Transport::Udp => None,
-                Transport::Tcp { rto } => Some(rto.seconds()),
+                // With a connection for each heartbeat, none waits for another.
+                Transport::Tcp { rto } => (!network.connections().is_per_request).then(|| rto.seconds()),
             },
             latency: Latencies::of(
                 &worst(|delivery| delivery.latency.quantile(0.999)).latency,
@@ -150,6 +151,7 @@ impl Disturbances {
         let (affected, affects_monitors) = match fault {
             _ if fault.is_crash() || scenario.has_no_effect(fault) => return,
             FaultConfig::Replay(log) => return self.add_log(log),
+            FaultConfig::Pause(_) if scenario.topology_properties().host_message.is_some() => return,
             FaultConfig::Pause(pause) => {
                 let schedule = pause.schedule();
                 let affects_monitors = schedule.affects_observers(&cluster);

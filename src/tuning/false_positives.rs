@@ -6,10 +6,12 @@ use super::goals::Bounds;
 use super::replay::rate_of_series;
 use super::watch::Watch;
 use crate::engine::network::Transport;
+use crate::engine::traits::{Properties, ResumeOrder};
 use crate::scenario::Scenario;
 use crate::topologies::{DetectionModel, IntervalMode, Phase, TopologyConfig};
 use crate::units::numbers::sort_by_number;
 use crate::units::range::MinMax;
+use crate::units::time::Span;
 
 /// The 95 % interval of the rate of an event that occurred once, relative to the observed rate.
 const ONCE: Bounds = Bounds { low: 0.0253, value: 1.0, high: 5.572 };
@@ -98,13 +100,16 @@ impl Risks {
             }
             DetectionModel::ElectionTimeout { min, .. } => {
                 let of_leader = Watch { timeout: min.seconds().min(watch.timeout), wait: 0.0, ..watch };
-                risks.exposures.extend([exposure(watch, others, 0.0), exposure(of_leader, 1.0, 0.0)]);
+                let evicts =
+                    matches!(&scenario.topology, TopologyConfig::Leader(leader) if leader.evict_followers);
+                let evicted = if evicts { others } else { 0.0 };
+                risks.exposures.extend([exposure(watch, evicted, 0.0), exposure(of_leader, 1.0, 0.0)]);
                 (risks.watch, risks.pairs) = (of_leader, 2.0 * others);
                 if !matches!(&scenario.topology, TopologyConfig::Leader(leader) if leader.pre_vote) {
                     // A follower that returns can also replace the leader.
                     risks.exposures.push(exposure(of_leader, others, 0.0));
                 }
-                exposure(watch, others, 0.0)
+                exposure(watch, evicted, 0.0)
             }
             DetectionModel::Probes { suspicion_timeout: MinMax { min, max }, .. } => {
                 // A refutation needs about an interval to spread.
@@ -147,10 +152,14 @@ impl Risks {
             self.of_observers.push(Exposure { applies_to: |source| !source.is_pause, ..*exposure });
         }
         let guard = scenario.verdict.policy.and_then(|policy| policy.local_pause_guard);
+        let Properties { on_resume, monitor_lease, .. } = scenario.topology_properties();
+        let is_in_time = |span: Span| span.seconds() <= watch.timeout - watch.gap;
         // A paused observer sends no probes, so none fail.
         let ignores_pauses = scenario.detector.is_disabled()
             || scenario.detector.kind.implementation().counts_probes()
-            || guard.is_some_and(|guard| guard.over.seconds() <= watch.timeout - watch.gap);
+            || on_resume == ResumeOrder::MessagesFirst && watch.trips == 1.0
+            || monitor_lease.is_some_and(|lease| lease.has_successor && is_in_time(lease.duration))
+            || guard.is_some_and(|guard| is_in_time(guard.over));
         if !ignores_pauses {
             let applies_to: fn(&Source) -> bool = match monitors {
                 0 => |source| source.is_pause,

@@ -40,6 +40,8 @@ fn built_in_scenarios_have_the_same_results_and_most_heartbeats_are_counted() {
         "kubernetes-node",
         "kafka-consumer",
         "haproxy",
+        "haproxy-http",
+        "elasticsearch",
         "redis-sentinel",
         "bfd",
         "docker-swarm",
@@ -58,14 +60,16 @@ const TOPOLOGIES: &[&str] = &[
     "kind = 'centralized', acknowledge = true<||, ack_timeout = '300ms'|, ack_timeout = '3s'><|, monitors = 2>\
      <|||, watch_monitors = true>",
     "kind = 'centralized', acknowledge = true, announce = true",
+    "kind = 'centralized', acknowledge = true<|, expiry_is_final = true>, <replaced_after|exits_after> = '2500ms'",
     "kind = 'pull'<|, probe_timeout = '200ms'><|, monitors = 3, quorum = 2><||, watch_monitors = true>\
-     <|, answered_by = 'application'>",
+     <|, answered_by = 'application'|, answered_by = 'host'>",
     "kind = 'pairs'",
     "kind = 'peers', observers = <2|2, observer_choice = 'random'|'all'><|, quorum = 2>",
     "kind = 'peers', direction = 'pull', observers = <2|'all'><|, probe_timeout = '200ms'><|, quorum = 2>",
     "kind = 'hierarchical'<|, globals = 3, quorum = 2><|, uplink = { interval = '5s', report = 'periodic' }>",
     "kind = 'leader', election_timeout = <['3s', '6s']|['1500ms', '2500ms']|['3s', '3s']><|, pre_vote = true>\
-     <|, check_quorum = true>",
+     <|, check_quorum = true><|, tick = '500ms'><|, evict_followers = false><||, election_delay = '200ms'>\
+     <|||, candidate = 'highest'>",
     WITHOUT_FAST_PATH,
 ];
 
@@ -85,6 +89,9 @@ const LATENCIES: &[&str] = &[
 
 const NETWORK: &str = "loss = <0.0|0.0|0.01|0.05|0.2><||||||, duplicate = 0.1|, transport = 'tcp', rto = '700ms'\
                        |, transport = 'tcp', on_disconnect = 'suspect'\
+                       |, transport = 'tcp', on_disconnect = 'probe', reconnect_delay = ['0s', '1s']\
+                       |, transport = 'tcp', connection = 'per-request'\
+                       |, transport = 'tcp', reconnect_after = '1s', connect_timeout = '2s'\
                        |, links = [{ from = 'n0..n1', to = 'all', loss = 0.1, transport = 'tcp' }]\
                        |, links = [{ from = 'all', to = 'n1', bursts = { good_to_bad = 0.1, bad_to_good = 0.3 } }]>";
 

@@ -43,6 +43,7 @@ mod hierarchy;
 mod latency;
 mod leader_election;
 mod messages;
+mod monitor_lease;
 mod monitors;
 mod observers;
 mod packet_loss;

@@ -17,6 +17,7 @@ mod layers;
 mod library;
 mod metrics;
 mod program;
+mod real_servers;
 mod recommendations;
 mod reports;
 mod scenario_notes;

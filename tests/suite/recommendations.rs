@@ -50,7 +50,9 @@ fn calculated_false_positives_are_close_to_simulated_ones_and_never_lower() {
         ("vrrp", 0.03, pauses("each", "2m", "2.4s"), 2.0, 1.3),
         ("vrrp", 0.0, outages("1m", "1.4s") + &pauses("each", "1m", "2s"), 2.0, 1.6),
         ("kubernetes-node", 0.0, pauses("everybody", "1h", "47s"), 10.0, 1.5),
-        ("haproxy", 0.02, outages("10m", "7s"), 2.0, 1.3),
+        ("haproxy network={}", 0.02, outages("10m", "7s"), 2.0, 1.3),
+        // The calculation knows no retransmission within a check. Here it is only an upper limit.
+        ("haproxy", 0.02, outages("10m", "7s"), 2.0, f64::INFINITY),
         ("kubernetes-liveness", 0.0, pauses("everybody", "1h", "25s"), 10.0, 1.2),
         ("elasticsearch", 0.0, outages("1h", "28s"), 1.0, 3.0),
         ("redis-sentinel", 0.0, outages("1h", "40s"), 1.0, 1.2),
@@ -59,10 +61,13 @@ fn calculated_false_positives_are_close_to_simulated_ones_and_never_lower() {
         ("cassandra", 0.0, outages("1h", "40s"), 1.0, 1.3),
         ("memberlist-lan", 0.0, outages("1h", "60s") + &pauses("each", "1h", "8s"), 1.0, 3.0),
     ] {
+        let (system, change) = system.split_once(' ').unwrap_or((system, "seed=1"));
         let conditions = format!("name='test'\nloss={loss}\n{faults}");
         let arguments = [
             "tune",
             system,
+            "--set",
+            change,
             "--nodes",
             "10",
             "--in",
@@ -75,7 +80,12 @@ fn calculated_false_positives_are_close_to_simulated_ones_and_never_lower() {
         let output = hbsim_with_input(&conditions, &arguments);
         let result: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
         let calculated = 10.0 * hours * number(&result["current"]["false_positives"]["high"]);
-        let counted = false_positives(system, &conditions, &["cluster.nodes=10".to_owned()], 3600.0 * hours);
+        let counted = false_positives(
+            system,
+            &conditions,
+            &["cluster.nodes=10", change].map(str::to_owned),
+            3600.0 * hours,
+        );
         if !(0.95 * counted.low..max_factor * counted.high).contains(&calculated) {
             wrong.push((system, conditions, calculated, counted));
         }

@@ -121,8 +121,8 @@ const STORES: &[Row] = &[
     ("elasticsearch", &["faults.0.nodes=m0"], 60, All, Bounds(32.0, 32.99, 33.0)),
     ("mongodb", &[], 60, First, Bounds(8.0, 9.0, 11.5)),
     ("mongodb", &["cluster.nodes=3"], 60, First, Bounds(8.0, 9.337, 11.5)),
-    ("redis-sentinel", &[], 40, First, Bounds(30.0, 30.29, 31.1)),
-    ("redis-sentinel", &[], 40, Cluster, Bounds(30.0, 30.54, 31.1)),
+    ("redis-sentinel", &[], 40, First, Bounds(30.075, 30.365, 31.15)),
+    ("redis-sentinel", &[], 40, Cluster, Bounds(30.075, 30.615, 31.15)),
     ("cockroachdb", &[], 40, Cluster, Bounds(3.0, 4.5, 6.0)),
     ("cockroachdb", &["topology.interval=4.5s", "detector.timeout=9s"], 40, Cluster, Bounds(4.5, 6.75, 9.0)),
     ("ceph-osd", &[], 40, Cluster, Bounds(20.0, 21.074, 26.9)),
@@ -133,6 +133,7 @@ const STORES: &[Row] = &[
 const NETWORKS: &[Row] = &[
     ("haproxy", &[], 40, Cluster, Bounds(4.0, 5.0, 6.0)),
     ("haproxy", &["faults.0.connections=time-out"], 40, Cluster, Bounds(10.0, 11.0, 12.0)),
+    ("haproxy-http", &[], 40, Cluster, Bounds(4.0, 5.0, 6.0)),
     ("consul-check", &[], 40, Cluster, Bounds(10.0, 15.0, 20.0)),
     ("consul-check", &["faults.0.connections=refused"], 80, Cluster, Bounds(0.0, 5.0, 10.0)),
     ("bfd", &[], 80, Cluster, Bounds(0.6, 0.77, 0.9)),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::*;
-use crate::engine::fault_effect::{BlockedDirection, NetworkPartition, PauseEffect, PauseScope, ResumeOrder};
+use crate::engine::fault_effect::{BlockedDirection, NetworkPartition, PauseEffect, PauseScope};
 
 const N0: NodeId = NodeId(0);
 const N1: NodeId = NodeId(1);
@@ -27,7 +27,7 @@ fn crash(node: NodeId) -> ActiveFault {
 }
 
 fn pause(node: NodeId) -> ActiveFault {
-    let (scope, on_resume) = (PauseScope::Process, ResumeOrder::TimersFirst);
+    let (scope, on_resume) = (PauseScope::Process, None);
     fault(1, node, FaultEffect::Pause(PauseEffect { scope, receive_buffer: 9, on_resume }))
 }
 

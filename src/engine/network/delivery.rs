@@ -118,6 +118,20 @@ impl<'a> NetworkState<'a> {
         Delivery::Arrives(latency)
     }
 
+    /// Whether the acknowledgement of a packet that arrives is lost. One random number decides both losses, so that the
+    /// fast path needs no second one.
+    pub(crate) fn loses_acknowledgement(&self, attempt: SendAttempt, message_key: MessageKey) -> bool {
+        let loss = self.round_trip_loss(attempt.ends, attempt.channel);
+        loss > 0.0 && self.loss.at(attempt.stream_id(), message_key.stream_index()).chance(loss)
+    }
+
+    /// The probability that a packet or its acknowledgement is lost, without bursts.
+    fn round_trip_loss(&self, [from, to]: [NodeId; 2], channel: u8) -> f64 {
+        let loss = |ends| self.extras.degradations.link_quality(ends).loss(self.link(ends, channel).loss);
+        let outward = loss([from, to]);
+        outward + (1.0 - outward) * loss([to, from])
+    }
+
     /// The link for messages of this kind and position, if it is stable.
     pub(crate) fn stable_link(
         &self,
@@ -133,8 +147,10 @@ impl<'a> NetworkState<'a> {
             sampler: link_model.latency.sampler(),
             latency_random: self.latency.by_time(link.stream_id(), index_bits),
             quality: (quality != LinkQuality::UNCHANGED).then_some(quality),
-            loss: Bernoulli::new(quality.loss(link_model.loss)),
-            keeps_order: link_model.transport != Transport::Udp,
+            loss: Bernoulli::new(match link_model.transport {
+                Transport::Udp => quality.loss(link_model.loss),
+                Transport::Tcp { .. } => self.round_trip_loss(ends, 0),
+            }),
             loss_random: self.loss.by_time(link.stream_id(), index_bits),
         })
     }

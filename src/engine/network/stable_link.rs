@@ -13,10 +13,9 @@ pub(crate) struct StableLink<'a> {
     pub(super) latency_random: RandomByTime,
     /// Set while a fault degrades the link.
     pub(super) quality: Option<LinkQuality>,
+    /// With TCP, this includes the loss of the acknowledgement.
     pub(super) loss: Bernoulli,
     pub(super) loss_random: RandomByTime,
-    /// Whether a message must wait for earlier ones, as with TCP.
-    pub keeps_order: bool,
 }
 
 impl StableLink<'_> {

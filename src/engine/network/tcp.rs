@@ -1,241 +1,315 @@
-//! TCP connections: lost messages are sent again, and messages are delivered in order.
+//! TCP connections: what is in transit, what was lost, and what must wait.
 //!
-//! This module knows neither time nor events. The simulation sends a message, asks
-//! [`NetworkState`](super::NetworkState) what happens to it, and reports the result here: the message
-//! [`arrived`](TcpConnections::arrived), was [`refused`](TcpConnections::refused), or was lost and must be
-//! [retransmitted later](TcpConnections::retransmit_after). After each report,
-//! [`next_settled`](TcpConnections::next_settled) returns the messages that are now delivered or lost for
-//! good.
+//! A client opens a connection for its heartbeats or probes, and the replies return on it. Its other messages to the same
+//! server share a second connection. A connection with nothing to deliver has no state, so the fast path can skip it.
 //!
-//! A sender that restarts opens new connections, so unfinished messages of the old process block nothing.
+//! This module has no events: `simulation/tcp_messages.rs` sends the packets and sets the timers. The timeouts are
+//! those of Linux. `docs/validation.md` compares them with a packet capture.
 
-use super::{Link, derived_id};
-use crate::engine::key_numbers::KeyNumbers;
-use crate::units::time::Span;
+use std::collections::{BTreeMap, VecDeque};
 
-/// All TCP connections of a run.
-#[derive(Debug, Default)]
+use serde::{Deserialize, Serialize};
+
+use crate::engine::monitoring::DropReason;
+use crate::engine::node_order::NodeIndex;
+use crate::units::range::MinMax;
+use crate::units::time::{Span, Time};
+
+/// How nodes use their connections.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ConnectionPolicy {
+    /// Whether each heartbeat or probe opens a new connection.
+    pub is_per_request: bool,
+    /// The client closes a connection on which a message is stuck for this long.
+    pub reconnect_after: Span,
+    /// How long it waits before it opens the next one.
+    pub reconnect_delay: MinMax<Span>,
+    /// It gives up a handshake after this time.
+    pub connect_timeout: Span,
+    /// What it does when the other end closes the connection.
+    pub on_disconnect: DisconnectPolicy,
+}
+
+impl ConnectionPolicy {
+    /// Only the kernel gives up: after `tcp_retries2` and `tcp_syn_retries` retransmissions.
+    pub(crate) const KERNEL: ConnectionPolicy = ConnectionPolicy {
+        is_per_request: false,
+        reconnect_after: Span::from_secs(925),
+        reconnect_delay: MinMax { min: Span::ZERO, max: Span::ZERO },
+        connect_timeout: Span::from_secs(131),
+        on_disconnect: DisconnectPolicy::Ignore,
+    };
+}
+
+/// What an observer does when the connection to a node is closed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DisconnectPolicy {
+    /// Nothing.
+    Ignore,
+    /// It suspects the node at once.
+    Suspect,
+    /// It connects again and sends a probe. A refused probe stays open until its timeout.
+    Probe,
+}
+
+/// What a message is for. That decides which connection carries it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum MessageRole {
+    /// A heartbeat or a probe.
+    Request,
+    /// The reply to it.
+    Reply,
+    /// Anything else, such as a vote.
+    Other,
+}
+
+/// The kind of packets without a message, which selects their random numbers. Their position is the [`Direction`].
+pub(crate) const CONTROL_KIND: usize = 6;
+/// Losses shrink the congestion window to this many packets. Further messages wait for an acknowledgement.
+const SMALLEST_WINDOW: u8 = 2;
+
+/// How long a sender waits after this many retransmissions. The first is the tail loss probe, which doubles nothing.
+pub(crate) fn retransmission_timeout(rto: Span, retransmissions: u8) -> Span {
+    const LONGEST: Span = Span::from_secs(120);
+    rto.times(1 << retransmissions.saturating_sub(1).min(40)).min(LONGEST.max(rto))
+}
+
+/// The same during the handshake: five times one second (`tcp_syn_linear_timeouts`), and then twice as long each time.
+pub(crate) fn handshake_timeout(retransmissions: u8) -> Span {
+    retransmission_timeout(Span::SECOND, retransmissions.saturating_sub(3))
+}
+
+/// Tells a connection from all others that exist at the same time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct ConnectionKey {
+    /// The client and the server, each with the number of its crashes.
+    pub ends: [(NodeIndex, u32); 2],
+    pub channel: u8,
+    pub carries_heartbeats: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Direction {
+    ToServer,
+    ToClient,
+}
+
+impl Direction {
+    pub(crate) const BOTH: [Direction; 2] = [Direction::ToServer, Direction::ToClient];
+
+    /// Turns client and server into sender and receiver, or back.
+    pub(crate) fn order<N>(self, [one, other]: [N; 2]) -> [N; 2] {
+        if self == Direction::ToServer { [one, other] } else { [other, one] }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ConnectionPhase {
+    /// The client waits before it connects again.
+    Closed,
+    Handshake,
+    Open,
+}
+
+/// A connection that has something to deliver. `M` is a message.
+#[derive(Debug)]
+pub(crate) struct Connection<M> {
+    pub key: ConnectionKey,
+    pub phase: ConnectionPhase,
+    /// When the client checks whether to give up.
+    pub give_up_at: Option<Time>,
+    streams: [Stream<M>; 2],
+    /// Changes when the connection is closed. Packets and timers of earlier epochs do nothing.
+    epoch: u32,
+}
+
+impl<M> Connection<M> {
+    pub(crate) fn stream(&mut self, direction: Direction) -> &mut Stream<M> {
+        &mut self.streams[direction as usize]
+    }
+
+    /// Since when the oldest message waits.
+    pub(crate) fn stuck_since(&self) -> Option<Time> {
+        self.streams.iter().filter_map(|stream| stream.segments.front()).map(|segment| segment.since).min()
+    }
+
+    /// The handshake is complete.
+    pub(crate) fn establish(&mut self, now: Time) {
+        (self.phase, self.give_up_at) = (ConnectionPhase::Open, None);
+        for stream in &mut self.streams {
+            stream.stall = None;
+            stream.segments.iter_mut().for_each(|segment| segment.since = now);
+        }
+    }
+}
+
+/// One direction of a connection.
+#[derive(Debug)]
+pub(crate) struct Stream<M> {
+    /// What has not been delivered, in order.
+    pub segments: VecDeque<Segment<M>>,
+    /// Set from a loss until the next acknowledgement.
+    pub stall: Option<Stall>,
+    last_packet: u16,
+}
+
+/// A sender misses an acknowledgement.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Stall {
+    /// Why the last packet or its acknowledgement did not arrive.
+    pub reason: DropReason,
+    /// How many packets were not acknowledged.
+    pub failures: u8,
+    pub retransmissions: u8,
+    pub retransmit_at: Option<Time>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Segment<M> {
+    /// `None` is a step of the handshake.
+    pub message: Option<M>,
+    pub state: SegmentState,
+    /// How often it was sent.
+    pub attempts: u8,
+    /// A bit for each reason for which it was reported as missing.
+    reported: u8,
+    since: Time,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum SegmentState {
+    Unsent,
+    /// In the packet with this number.
+    InTransit(u16),
+    Lost,
+    /// It waits at the receiver for earlier ones.
+    Arrived,
+}
+
+impl<M> Segment<M> {
+    pub(crate) fn new(message: Option<M>, now: Time) -> Segment<M> {
+        Segment { message, state: SegmentState::Unsent, attempts: 0, reported: 0, since: now }
+    }
+
+    /// Whether the sender must send it, for the first time or again.
+    pub(crate) fn is_waiting(&self) -> bool {
+        matches!(self.state, SegmentState::Unsent | SegmentState::Lost)
+    }
+
+    /// Returns true only the first time for each reason.
+    pub(crate) fn report(&mut self, reason: DropReason) -> bool {
+        let before = self.reported;
+        self.reported |= 1 << reason as u8;
+        self.reported != before
+    }
+}
+
+impl<M: Copy> Stream<M> {
+    /// Whether a new message may be sent at once.
+    pub(crate) fn has_room(&self) -> bool {
+        self.stall.is_none_or(|stall| stall.failures < SMALLEST_WINDOW)
+    }
+
+    /// Puts the chosen segments into one packet, because heartbeats are small. Returns its number, and the first segment
+    /// as it was before.
+    pub(crate) fn pack(&mut self, is_chosen: impl Fn(&Segment<M>) -> bool) -> (u16, Option<Segment<M>>) {
+        self.last_packet = self.last_packet.wrapping_add(1);
+        let mut first = None;
+        for segment in self.segments.iter_mut().filter(|segment| is_chosen(segment)) {
+            first.get_or_insert(*segment);
+            segment.state = SegmentState::InTransit(self.last_packet);
+            segment.attempts = segment.attempts.saturating_add(1);
+        }
+        (self.last_packet, first)
+    }
+
+    pub(crate) fn in_packet(&mut self, packet: u16) -> impl Iterator<Item = &mut Segment<M>> {
+        self.segments.iter_mut().filter(move |segment| segment.state == SegmentState::InTransit(packet))
+    }
+
+    /// Takes the next segment if it has arrived.
+    pub(crate) fn next_in_order(&mut self) -> Option<Segment<M>> {
+        let has_arrived = self.segments.front()?.state == SegmentState::Arrived;
+        if has_arrived { self.segments.pop_front() } else { None }
+    }
+
+    /// Forgets everything, and returns the messages that were not delivered.
+    pub(crate) fn reset(&mut self) -> Vec<M> {
+        self.stall = None;
+        self.segments.drain(..).filter_map(|segment| segment.message).collect()
+    }
+}
+
+/// Identifies a connection until it is closed or has nothing to deliver.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct ConnectionId {
+    slot: u32,
+    epoch: u32,
+}
+
+/// All connections that have something to deliver.
+#[derive(Debug)]
 pub(crate) struct TcpConnections<M> {
-    link_numbers: KeyNumbers,
-    /// By link number.
-    connections: Vec<TcpConnection>,
-    /// The messages in transit, as linked lists: one per connection, and one of free entries that are used
-    /// again.
-    segments: Vec<Segment<M>>,
-    /// The first free entry.
-    free: Option<u32>,
+    slots_by_key: BTreeMap<ConnectionKey, u32>,
+    slots: Vec<Connection<M>>,
+    free_slots: Vec<u32>,
 }
 
-/// The messages from one sender process to one receiver, in the order in which they were sent.
-#[derive(Clone, Copy, Debug)]
-struct TcpConnection {
-    /// The first and the last segment.
-    ends: Option<(u32, u32)>,
-    /// How often the sender had restarted.
-    sender_generation: u32,
-    /// Whether the sender has given up a message. Later messages can never be delivered.
-    is_broken: bool,
-}
-
-#[derive(Clone, Copy, Debug)]
-struct Segment<M> {
-    message: M,
-    connection: u32,
-    next: Option<u32>,
-    /// How often the entry was used before. Makes old [`SegmentId`]s invalid.
-    uses: u32,
-    /// How often the message was sent and lost.
-    failures: u8,
-    /// A bit for each reason for which the message was dropped.
-    drop_reasons: u8,
-    state: SegmentState,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum SegmentState {
-    /// On its way, or waiting to be sent again.
-    InTransit,
-    /// It has reached this process of the receiver.
-    Arrived { generation: u32 },
-    /// The receiver was down.
-    Refused,
-    /// The sender will not send it again.
-    GivenUp,
-}
-
-/// Identifies a message until it is delivered or lost.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct SegmentId {
-    connection: u32,
-    segment: u32,
-    uses: u32,
-}
-
-/// The final result for a message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Settled<M> {
-    /// It is delivered now.
-    Delivered(M),
-    /// It is lost for good.
-    Lost(M),
-}
-
-impl<M: Copy> TcpConnections<M> {
-    /// No connection is open.
+impl<M> TcpConnections<M> {
     pub(crate) fn new() -> TcpConnections<M> {
-        TcpConnections {
-            link_numbers: KeyNumbers::default(),
-            connections: Vec::new(),
-            segments: Vec::new(),
-            free: None,
+        TcpConnections { slots_by_key: BTreeMap::new(), slots: Vec::new(), free_slots: Vec::new() }
+    }
+
+    /// The connection with this key. If it had no state, it is open and healthy.
+    pub(crate) fn find(&mut self, key: ConnectionKey) -> ConnectionId {
+        let slot = *self.slots_by_key.entry(key).or_insert_with(|| {
+            self.free_slots.pop().unwrap_or_else(|| {
+                let streams = Direction::BOTH.map(|_| Stream {
+                    segments: VecDeque::new(),
+                    stall: None,
+                    last_packet: 0,
+                });
+                self.slots.push(Connection {
+                    key,
+                    phase: ConnectionPhase::Open,
+                    give_up_at: None,
+                    streams,
+                    epoch: 0,
+                });
+                self.slots.len() as u32 - 1
+            })
+        });
+        let connection = &mut self.slots[slot as usize];
+        connection.key = key;
+        ConnectionId { slot, epoch: connection.epoch }
+    }
+
+    pub(crate) fn exists(&self, id: ConnectionId) -> bool {
+        self.slots[id.slot as usize].epoch == id.epoch
+    }
+
+    pub(crate) fn get(&mut self, id: ConnectionId) -> &mut Connection<M> {
+        debug_assert!(self.exists(id));
+        &mut self.slots[id.slot as usize]
+    }
+
+    /// Replaces a connection by a new one between the same nodes.
+    pub(crate) fn renew(&mut self, id: ConnectionId, phase: ConnectionPhase) -> ConnectionId {
+        let (connection, epoch) = (self.get(id), id.epoch.wrapping_add(1));
+        (connection.epoch, connection.phase, connection.give_up_at) = (epoch, phase, None);
+        ConnectionId { epoch, ..id }
+    }
+
+    /// Deletes the state of a connection on which everything is delivered and acknowledged.
+    pub(crate) fn release_if_idle(&mut self, id: ConnectionId) {
+        let Connection { key, streams, epoch, .. } = &self.slots[id.slot as usize];
+        if *epoch == id.epoch
+            && streams.iter().all(|stream| stream.segments.is_empty() && stream.stall.is_none())
+        {
+            self.slots_by_key.remove(key);
+            self.free_slots.push(id.slot);
+            self.renew(id, ConnectionPhase::Open);
         }
-    }
-
-    /// Sends a message. `generation` is how often the sender has restarted.
-    pub(crate) fn send(&mut self, link: Link, channel: u8, generation: u32, message: M) -> SegmentId {
-        let key = derived_id(link.stream_id(), u64::from(generation) << 8 | u64::from(channel));
-        let (connection, is_new) = self.link_numbers.number(key);
-        if is_new {
-            self.connections.push(TcpConnection {
-                ends: None,
-                sender_generation: generation,
-                is_broken: false,
-            });
-        }
-        let segment = self.add_segment(connection as u32, message);
-        let connection = &mut self.connections[connection];
-        connection.ends = match connection.ends {
-            None => Some((segment, segment)),
-            Some((first, last)) => {
-                self.segments[last as usize].next = Some(segment);
-                Some((first, segment))
-            }
-        };
-        let Segment { connection, uses, .. } = self.segments[segment as usize];
-        SegmentId { connection, segment, uses }
-    }
-
-    /// The message, unless it was already delivered or lost.
-    pub(crate) fn message(&self, segment_id: SegmentId) -> Option<M> {
-        self.segment(segment_id).map(|segment| segment.message)
-    }
-
-    /// A message was lost in transit. Returns when to send it again, measured from the first attempt. The
-    /// timeout starts at `rto` and doubles with each attempt.
-    pub(crate) fn retransmit_after(&mut self, segment_id: SegmentId, rto: Span) -> Span {
-        let Some(segment) = self.segment_mut(segment_id) else { return rto };
-        segment.failures = segment.failures.saturating_add(1);
-        rto.times((1 << segment.failures.min(63)) - 1)
-    }
-
-    /// A message was dropped for this reason. Returns whether it is the first time.
-    pub(crate) fn record_drop(&mut self, segment_id: SegmentId, drop_reason: u8) -> bool {
-        let Some(segment) = self.segment_mut(segment_id) else { return true };
-        let is_new = segment.drop_reasons & 1 << drop_reason == 0;
-        segment.drop_reasons |= 1 << drop_reason;
-        is_new
-    }
-
-    /// Sends a message again. Returns the message and how often it was sent before, or `None` if it is
-    /// already settled. If the sender has crashed since, the message is given up. `sender` is the sender's
-    /// current generation, or `None` if it is down.
-    pub(crate) fn retransmit(&mut self, segment_id: SegmentId, sender: Option<u32>) -> Option<(M, u8)> {
-        let generation = self.connections[segment_id.connection as usize].sender_generation;
-        let segment = self.segment_mut(segment_id)?;
-        if sender == Some(generation) {
-            return Some((segment.message, segment.failures));
-        }
-        segment.state = SegmentState::GivenUp;
-        None
-    }
-
-    /// A message has arrived. `generation` is how often the receiver has restarted.
-    pub(crate) fn arrived(&mut self, segment_id: SegmentId, generation: u32) {
-        if let Some(segment) = self.segment_mut(segment_id) {
-            segment.state = SegmentState::Arrived { generation };
-        }
-    }
-
-    /// A message has arrived while the receiver was down. It is lost, but does not block later messages.
-    pub(crate) fn refused(&mut self, segment_id: SegmentId) -> Option<M> {
-        let segment = self.segment_mut(segment_id)?;
-        segment.state = SegmentState::Refused;
-        Some(segment.message)
-    }
-
-    /// The next message on this connection that is delivered or lost for good, or `None` if all others must
-    /// wait. `receiver` is the receiver's current generation, or `None` if it is down. Messages that waited
-    /// in an earlier process of the receiver are lost.
-    pub(crate) fn next_settled(
-        &mut self,
-        segment_id: SegmentId,
-        receiver: Option<u32>,
-    ) -> Option<Settled<M>> {
-        let connection = segment_id.connection as usize;
-        loop {
-            let (first, last) = self.connections[connection].ends?;
-            let Segment { message, next, state, .. } = self.segments[first as usize];
-            if state == SegmentState::GivenUp {
-                self.connections[connection].is_broken = true;
-            }
-            let settled = match state {
-                SegmentState::Refused => None,
-                _ if self.connections[connection].is_broken => Some(Settled::Lost(message)),
-                SegmentState::Arrived { generation } if receiver == Some(generation) => {
-                    Some(Settled::Delivered(message))
-                }
-                SegmentState::Arrived { .. } => Some(Settled::Lost(message)),
-                SegmentState::InTransit | SegmentState::GivenUp => return None,
-            };
-            self.connections[connection].ends = next.map(|next| (next, last));
-            self.free_segment(first);
-            if settled.is_some() {
-                return settled;
-            }
-        }
-    }
-
-    fn segment(&self, segment_id: SegmentId) -> Option<&Segment<M>> {
-        let segment = self.segments.get(segment_id.segment as usize)?;
-        (segment.uses == segment_id.uses).then_some(segment)
-    }
-
-    fn segment_mut(&mut self, segment_id: SegmentId) -> Option<&mut Segment<M>> {
-        let segment = self.segments.get_mut(segment_id.segment as usize)?;
-        (segment.uses == segment_id.uses && segment.state == SegmentState::InTransit).then_some(segment)
-    }
-
-    fn add_segment(&mut self, connection: u32, message: M) -> u32 {
-        let new_segment = |uses| Segment {
-            message,
-            connection,
-            next: None,
-            uses,
-            failures: 0,
-            drop_reasons: 0,
-            state: SegmentState::InTransit,
-        };
-        match self.free {
-            Some(free) => {
-                let segment = &mut self.segments[free as usize];
-                self.free = segment.next;
-                *segment = new_segment(segment.uses);
-                free
-            }
-            None => {
-                self.segments.push(new_segment(0));
-                self.segments.len() as u32 - 1
-            }
-        }
-    }
-
-    fn free_segment(&mut self, number: u32) {
-        let segment = &mut self.segments[number as usize];
-        segment.uses = segment.uses.wrapping_add(1);
-        segment.next = self.free;
-        self.free = Some(number);
     }
 }
-
-#[cfg(test)]
-mod tests;

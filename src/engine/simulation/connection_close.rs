@@ -3,6 +3,7 @@
 use super::state::SimulationState;
 use super::{EventLoop, PackedTime, ScheduledEvent};
 use crate::engine::monitoring::IndexPair;
+use crate::engine::network::tcp::{DisconnectPolicy, retransmission_timeout};
 use crate::engine::network::{Delivery, MessageKey, SendAttempt, Transport};
 use crate::engine::node_order::NodeIndex;
 use crate::engine::traits::{Detector, Topology};
@@ -27,7 +28,16 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     /// The host of a process that has just crashed closes its connections to all observers.
     #[cold]
     pub(super) fn close_connections(&mut self, subject: NodeIndex) {
-        let observers = self.detectors[0].current_observers_of(&self.node_order, subject);
+        let observers = if self.properties.elects_leader {
+            // Followers watch their leader without the detector.
+            self.run
+                .cluster
+                .all_members()
+                .filter(|member| *member != self.node_order.node_at(subject))
+                .collect()
+        } else {
+            self.detectors[0].current_observers_of(&self.node_order, subject)
+        };
         for observer in observers {
             let observer = self.node_order.index_of(observer);
             let pair = IndexPair { observer, subject };
@@ -55,7 +65,11 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
                 .attempt(SendAttempt { ends: nodes, link, channel: 0, previous_attempts }, message_key),
         };
         match delivery {
-            Delivery::Arrives(delay) | Delivery::ArrivesTwice(delay, _) => {
+            Delivery::Arrives(latency) | Delivery::ArrivesTwice(latency, _) => {
+                let delay = match self.run.network.connections.on_disconnect {
+                    DisconnectPolicy::Probe => latency + self.reconnect_delay(observer, subject),
+                    DisconnectPolicy::Ignore | DisconnectPolicy::Suspect => latency,
+                };
                 self.note_in_flight(subject, observer, self.now + delay);
                 self.schedule(self.now + delay, ScheduledEvent::ConnectionClosed(close));
             }
@@ -64,7 +78,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 
     fn retry_close(&mut self, close: ConnectionClose, rto: Span) {
-        let retry_at = self.now.saturating_add(rto.times(1 << close.previous_attempts.min(MAX_DOUBLINGS)));
+        let retry_at = self.now.saturating_add(retransmission_timeout(rto, close.previous_attempts));
         self.note_in_flight(close.pair.subject, close.pair.observer, retry_at);
         self.schedule(
             retry_at,
@@ -75,9 +89,6 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         );
     }
 }
-
-/// The retransmission timeout doubles this many times at most.
-const MAX_DOUBLINGS: u8 = 20;
 
 impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
     /// An observer learns that a connection is closed.
@@ -102,12 +113,17 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         {
             return;
         }
-        let now = state.now;
-        let (detectors, node_order, mut scheduler) = state.detectors_and_scheduler();
-        for detector in detectors {
-            let check = detector.connection_closed(node_order, pair, crashed_at, now);
-            scheduler.check_deadline(detector.id, pair, check);
+        let (now, policy) = (state.now, state.run.network.connections.on_disconnect);
+        if policy == DisconnectPolicy::Suspect {
+            let (detectors, node_order, mut scheduler) = state.detectors_and_scheduler();
+            for detector in detectors {
+                let check = detector.connection_closed(node_order, pair, crashed_at, now);
+                scheduler.check_deadline(detector.id, pair, check);
+            }
         }
+        let (node, mut context) =
+            (&mut self.nodes[pair.observer.as_usize()], state.node_context(pair.observer));
+        self.topology.on_connection_closed(node, &mut context, subject, policy);
         self.notify_observers();
     }
 }

@@ -20,7 +20,8 @@ use crate::engine::exchange::{
     ClusterView, Exchange, ReceiverTimes, ReplyMeaning, RoundDeadline, RoundTimes,
 };
 use crate::engine::monitoring::{FailureDetector, IndexPair};
-use crate::engine::network::StableLink;
+use crate::engine::network::tcp::{CONTROL_KIND, Direction};
+use crate::engine::network::{StableLink, Transport};
 use crate::engine::node_order::{NodeIndex, NodeOrder};
 use crate::engine::node_state::NodeFlag;
 use crate::engine::rng::RandomPurpose;
@@ -314,10 +315,24 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
             Some(reply) if is_up => Some(self.stable_link(receiver, sender, reply.kind, 0)?),
             _ => None,
         };
-        if exchange.shares_links && back.iter().chain([&outward]).any(|link| link.keeps_order) {
-            return None;
+        let mut link =
+            QuietLink { receiver, is_up, handshake: None, outward, back, pair, last_heartbeat: None };
+        if self.requests_need_handshake() && self.uses_tcp(sender, receiver) {
+            let [syn, syn_ack] = Direction::BOTH.map(|direction| {
+                let [from, to] = direction.order([sender, receiver]);
+                self.stable_link(from, to, CONTROL_KIND, direction as u32)
+            });
+            if is_up {
+                link.handshake = Some([syn?, syn_ack?]);
+            } else {
+                link.outward = syn?;
+            }
         }
-        Some(QuietLink { receiver, is_up, outward, back, pair, last_heartbeat: None })
+        Some(link)
+    }
+
+    fn uses_tcp(&self, from: NodeIndex, to: NodeIndex) -> bool {
+        self.network.transport([from, to].map(|node| self.node_order.node_at(node)), 0) != Transport::Udp
     }
 
     fn stable_link(
@@ -328,7 +343,8 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         position: u32,
     ) -> Option<StableLink<'a>> {
         let ends = [self.node_order.node_at(from), self.node_order.node_at(to)];
-        if self.partitions().blocks(ends[0], ends[1]) {
+        let blocks_acknowledgements = self.partitions().blocks(ends[1], ends[0]) && self.uses_tcp(from, to);
+        if self.partitions().blocks(ends[0], ends[1]) || blocks_acknowledgements {
             return None;
         }
         self.network.stable_link(ends, self.link(from, to), kind, position)

@@ -10,6 +10,7 @@ use super::{EventLoop, EventOf, InFlight, ScheduledEvent};
 use crate::engine::cluster::NodeId;
 use crate::engine::event_log::{ActiveFault, Event, MessageStep};
 use crate::engine::monitoring::IndexPair;
+use crate::engine::network::tcp::DisconnectPolicy;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::node_state::NodeFlag;
 use crate::engine::periodic_timers::PeriodicTimer;
@@ -135,6 +136,11 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     /// A node handles what was due during its pause.
     fn resume(&mut self, node_index: NodeIndex, scope: PauseScope, paused_node: PausedNode<EventOf<T>>) {
         let PausedNode { since, resume_order, delayed_events, .. } = paused_node;
+        let resume_order = resume_order.unwrap_or(self.state.properties.on_resume);
+        if scope == PauseScope::Process {
+            let (pause, mut context) = (self.state.now - since, self.state.node_context(node_index));
+            self.topology.on_resumed(&mut self.nodes[node_index.as_usize()], &mut context, pause);
+        }
         let is_before_checks = |event: &EventOf<T>| {
             use ScheduledEvent::{Arrival, ConnectionRefused, MessageHandled};
             resume_order == ResumeOrder::MessagesFirst
@@ -211,7 +217,9 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             if refuses_connections {
                 state.send_refusal(in_flight);
             }
-        } else if node_state.has(NodeFlag::Paused) {
+        } else if node_state.has(NodeFlag::Paused)
+            && state.properties.host_message != Some(T::message_kind(&in_flight.message))
+        {
             state.wait_for_paused_receiver(channel, in_flight, false);
         } else if node_state.has(NodeFlag::ApplicationPaused) && state.needs_application(&in_flight.message) {
             state.wait_for_paused_receiver(channel, in_flight, true);
@@ -303,7 +311,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         }
         self.clear_receive_queue(node_index);
         self.clear_pauses(node_index);
-        if refuses_connections && self.run.network.detects_closed_connections {
+        if refuses_connections && self.run.network.connections.on_disconnect != DisconnectPolicy::Ignore {
             self.close_connections(node_index);
         }
     }

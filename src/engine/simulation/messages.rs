@@ -5,6 +5,7 @@ use super::{DeliveredOf, InFlight, ScheduledEvent};
 use crate::engine::cluster::NodeId;
 use crate::engine::event_log::{Event, MessageInfo, MessageStep};
 use crate::engine::monitoring::DropReason;
+use crate::engine::network::tcp::DisconnectPolicy;
 use crate::engine::network::{Delivery, Link, MessageKey, Transport};
 use crate::engine::node_order::NodeIndex;
 use crate::engine::receive_queue::{Admission, WaitTimes};
@@ -268,6 +269,9 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// The host of a crashed process answers "connection refused".
     pub(super) fn send_refusal(&mut self, in_flight: InFlight<T::Message>) {
+        if self.run.network.connections.on_disconnect == DisconnectPolicy::Probe {
+            return; // The sender keeps trying to connect.
+        }
         let [to, from] = self.sender_and_receiver(&in_flight);
         let link = self.link(in_flight.to, in_flight.from);
         let message_key =

@@ -16,7 +16,7 @@ pub(super) struct PausedNode<E> {
     /// When the pause started.
     pub(super) since: Time,
     /// What it does first when it resumes.
-    pub(super) resume_order: ResumeOrder,
+    pub(super) resume_order: Option<ResumeOrder>,
     /// The pause faults that are active at the node, each with the size of its receive buffer.
     active_faults: Vec<(u64, u32)>,
     /// The events that wait, each with the time at which it was due.
@@ -113,7 +113,7 @@ mod tests {
     const N0: NodeIndex = NodeIndex(0);
 
     fn pause(receive_buffer: u32) -> PauseEffect {
-        PauseEffect { scope: PauseScope::Process, receive_buffer, on_resume: ResumeOrder::TimersFirst }
+        PauseEffect { scope: PauseScope::Process, receive_buffer, on_resume: None }
     }
 
     fn waiting(paused_node: PausedNode<char>) -> String {

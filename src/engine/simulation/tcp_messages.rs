@@ -1,128 +1,300 @@
-//! TCP: lost messages are sent again, and messages are delivered in the order in which they were sent.
+//! Sends messages over [TCP connections](crate::engine::network::tcp): packets, acknowledgements and retransmissions.
+//!
+//! An acknowledgement can be lost or blocked, but takes no time. So a timer is only set when something is lost.
+
+mod connecting;
 
 use super::state::SimulationState;
 use super::{EventLoop, InFlight, ScheduledEvent};
+use crate::engine::cluster::NodeId;
 use crate::engine::event_log::MessageStep;
 use crate::engine::monitoring::DropReason;
-use crate::engine::network::{Delivery, MessageKey, SegmentId, SendAttempt, Settled, Transport};
+use crate::engine::network::tcp::{
+    CONTROL_KIND, ConnectionId, ConnectionKey, ConnectionPhase, Direction, MessageRole, Segment,
+    SegmentState, Stall, handshake_timeout, retransmission_timeout,
+};
+use crate::engine::network::{Delivery, MessageKey, SendAttempt, Transport};
 use crate::engine::node_order::NodeIndex;
 use crate::engine::node_state::NodeFlag;
 use crate::engine::traits::{Detector, Topology};
+use crate::units::time::Time;
 
 /// A message that is sent by TCP.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct TcpMessage<M> {
-    channel: u8,
     /// How many messages its sender had sent before while handling the same event.
     position: u32,
     in_flight: InFlight<M>,
 }
 
+/// What can happen on a connection.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum TcpEvent {
+    /// A packet reaches the host of its receiver.
+    Arrival { direction: Direction, packet: u16, loses_acknowledgement: bool },
+    /// A retransmission timeout expires.
+    Retransmit(Direction),
+    /// The client checks whether it has waited too long.
+    GiveUp,
+    /// The client connects again.
+    Connect,
+}
+
+/// Why a packet is sent, which decides what it contains.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Occasion {
+    /// What was never sent.
+    NewMessage,
+    /// What was lost. If only an acknowledgement was lost, the packet has nothing new for the receiver.
+    Timeout,
+    /// Both: the acknowledgement shows what is missing.
+    Acknowledgement,
+}
+
 impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     /// Sends a message by TCP.
     pub(super) fn send_by_tcp(&mut self, channel: u8, in_flight: InFlight<T::Message>, position: u32) {
-        let generation = self.node_states[in_flight.from.as_usize()].generation();
-        let (link, tcp_message) =
-            (self.link(in_flight.from, in_flight.to), TcpMessage { channel, position, in_flight });
-        let segment_id = self.tcp_connections.send(link, channel, generation, tcp_message);
-        self.attempt(segment_id, tcp_message, 0);
+        let role = self.topology.message_role(&in_flight.message);
+        let direction = if role == MessageRole::Reply { Direction::ToClient } else { Direction::ToServer };
+        let ends = direction.order([in_flight.from, in_flight.to]);
+        let ends = ends.map(|node| (node, self.node_states[node.as_usize()].generation()));
+        let mut id = self.tcp_connections.find(ConnectionKey {
+            ends,
+            channel,
+            carries_heartbeats: role != MessageRole::Other,
+        });
+        if role == MessageRole::Request && self.run.network.connections.is_per_request {
+            id = self.open_for_request(id);
+        }
+        let connection = self.tcp_connections.get(id);
+        let (is_open, stream) = (connection.phase == ConnectionPhase::Open, connection.stream(direction));
+        stream.segments.push_back(Segment::new(Some(TcpMessage { position, in_flight }), self.now));
+        if is_open && stream.has_room() {
+            self.transmit(id, direction, Occasion::NewMessage);
+        } else if let Some(Stall { reason, .. }) = stream.stall {
+            self.report_waiting(id, direction, reason);
+        }
     }
 
-    /// Sends a message for the first time or again.
-    fn attempt(&mut self, segment_id: SegmentId, tcp_message: TcpMessage<T::Message>, previous_attempts: u8) {
-        let TcpMessage { channel, position, in_flight } = tcp_message;
-        let nodes = self.sender_and_receiver(&in_flight);
-        if self.partitions().blocks(nodes[0], nodes[1]) {
-            return self.attempt_failed(segment_id, tcp_message, DropReason::Blocked);
+    /// The sender and the receiver.
+    fn ends_of(&mut self, id: ConnectionId, direction: Direction) -> ([NodeIndex; 2], [NodeId; 2]) {
+        let indices = direction.order(self.tcp_connections.get(id).key.ends).map(|(node, _)| node);
+        (indices, indices.map(|node| self.node_order.node_at(node)))
+    }
+
+    /// Whether a process has crashed since the connection was opened.
+    fn has_crashed(&self, (node, generation): (NodeIndex, u32)) -> bool {
+        self.node_states[node.as_usize()].generation() != generation
+    }
+
+    /// Sends a packet, if there is something to send.
+    fn transmit(&mut self, id: ConnectionId, direction: Direction, occasion: Occasion) {
+        let connection = self.tcp_connections.get(id);
+        let (channel, is_open) = (connection.key.channel, connection.phase == ConnectionPhase::Open);
+        let (packet, first) = connection.stream(direction).pack(|segment| match occasion {
+            _ if !is_open && segment.message.is_some() => false,
+            Occasion::NewMessage => segment.state == SegmentState::Unsent,
+            Occasion::Timeout => segment.state == SegmentState::Lost,
+            Occasion::Acknowledgement => segment.is_waiting(),
+        });
+        if first.is_none() && occasion != Occasion::Timeout {
+            return;
         }
-        let link = self.link(in_flight.from, in_flight.to);
-        let message_key = MessageKey { time: self.now, kind: T::message_kind(&in_flight.message), position };
-        match self.network.attempt(SendAttempt { ends: nodes, link, channel, previous_attempts }, message_key)
-        {
-            Delivery::Arrives(delay) | Delivery::ArrivesTwice(delay, _) => {
-                if previous_attempts > 0 {
-                    self.log_message(channel, &in_flight, MessageStep::SentAgain);
-                }
-                self.note_in_flight(in_flight.from, in_flight.to, self.now + delay);
-                self.schedule(self.now + delay, ScheduledEvent::TcpArrival(segment_id));
+        let ([from, to], ends) = self.ends_of(id, direction);
+        if self.partitions().blocks(ends[0], ends[1]) {
+            return self.packet_lost(id, direction, packet, DropReason::Blocked);
+        }
+        let (kind, position) = match first.and_then(|segment| segment.message) {
+            Some(TcpMessage { position, in_flight }) => (T::message_kind(&in_flight.message), position),
+            None => (CONTROL_KIND, direction as u32),
+        };
+        let previous_attempts = first.map_or(1, |segment| segment.attempts);
+        let attempt = SendAttempt { ends, link: self.link(from, to), channel, previous_attempts };
+        let message_key = MessageKey { time: self.now, kind, position };
+        let (Delivery::Arrives(latency) | Delivery::ArrivesTwice(latency, _)) =
+            self.network.attempt(attempt, message_key)
+        else {
+            return self.packet_lost(id, direction, packet, DropReason::Lost);
+        };
+        if previous_attempts > 0 {
+            self.log_packet(id, direction, packet, MessageStep::SentAgain);
+        }
+        let loses_acknowledgement = self.network.loses_acknowledgement(attempt, message_key);
+        self.continue_at(
+            self.now + latency,
+            id,
+            TcpEvent::Arrival { direction, packet, loses_acknowledgement },
+        );
+    }
+
+    /// Schedules an event that can lead to messages in both directions.
+    fn continue_at(&mut self, time: Time, id: ConnectionId, event: TcpEvent) {
+        let [(client, _), (server, _)] = self.tcp_connections.get(id).key.ends;
+        self.note_in_flight(client, server, time);
+        self.note_in_flight(server, client, time);
+        self.schedule(time, ScheduledEvent::Tcp(id, event));
+    }
+
+    fn log_packet(&mut self, id: ConnectionId, direction: Direction, packet: u16, step: MessageStep) {
+        if self.run.event_filter.is_some() {
+            let connection = self.tcp_connections.get(id);
+            let channel = connection.key.channel;
+            let messages: Vec<_> = connection
+                .stream(direction)
+                .in_packet(packet)
+                .filter_map(|segment| segment.message)
+                .collect();
+            messages.iter().for_each(|message| self.log_message(channel, &message.in_flight, step));
+        }
+    }
+
+    fn packet_lost(&mut self, id: ConnectionId, direction: Direction, packet: u16, reason: DropReason) {
+        let step = if reason == DropReason::Blocked {
+            MessageStep::AttemptBlocked
+        } else {
+            MessageStep::AttemptLost
+        };
+        self.log_packet(id, direction, packet, step);
+        let stream = self.tcp_connections.get(id).stream(direction);
+        stream.in_packet(packet).for_each(|segment| segment.state = SegmentState::Lost);
+        self.miss_acknowledgement(id, direction, reason);
+    }
+
+    /// A packet will not be acknowledged. The sender notices that when its retransmission timeout expires.
+    fn miss_acknowledgement(&mut self, id: ConnectionId, direction: Direction, reason: DropReason) {
+        let (_, ends) = self.ends_of(id, direction);
+        let only_connects = self.probes_only_connect();
+        let connection = self.tcp_connections.get(id);
+        let (key, is_open) = (connection.key, connection.phase == ConnectionPhase::Open);
+        let first = Stall { reason, failures: 0, retransmissions: 0, retransmit_at: None };
+        let stall = connection.stream(direction).stall.get_or_insert(first);
+        (stall.reason, stall.failures) = (reason, stall.failures.saturating_add(1));
+        if stall.retransmit_at.is_none() {
+            let is_handshake = !is_open || only_connects && key.carries_heartbeats;
+            let timeout = match self.network.transport(ends, key.channel) {
+                Transport::Tcp { rto } if !is_handshake => retransmission_timeout(rto, stall.retransmissions),
+                _ => handshake_timeout(stall.retransmissions),
+            };
+            stall.retransmit_at = Some(self.now + timeout);
+            self.continue_at(self.now + timeout, id, TcpEvent::Retransmit(direction));
+        }
+        for affected in Direction::BOTH.into_iter().filter(|affected| *affected == direction || !is_open) {
+            self.report_waiting(id, affected, reason);
+        }
+    }
+
+    /// Tells the detectors why messages are late, and lets the client notice if they stay stuck.
+    fn report_waiting(&mut self, id: ConnectionId, direction: Direction, reason: DropReason) {
+        let connection = self.tcp_connections.get(id);
+        let channel = connection.key.channel;
+        let waiting =
+            connection.stream(direction).segments.iter_mut().rev().filter(|segment| segment.is_waiting());
+        let unreported: Vec<_> =
+            waiting.map_while(|segment| segment.report(reason).then_some(*segment)).collect();
+        for Segment { message, state, .. } in unreported.into_iter().rev() {
+            let Some(TcpMessage { in_flight, .. }) = message else { continue };
+            if state == SegmentState::Unsent {
+                self.log_message(channel, &in_flight, MessageStep::ConnectionStalled);
             }
-            Delivery::Lost => self.attempt_failed(segment_id, tcp_message, DropReason::Lost),
+            self.report_missing(&in_flight, reason);
+        }
+        self.plan_to_give_up(id);
+    }
+
+    fn retransmit(&mut self, id: ConnectionId, direction: Direction) {
+        let stall = self.tcp_connections.get(id).stream(direction).stall.as_mut();
+        if let Some(stall) = stall.filter(|stall| stall.retransmit_at == Some(self.now)) {
+            (stall.retransmit_at, stall.retransmissions) = (None, stall.retransmissions.saturating_add(1));
+            self.transmit(id, direction, Occasion::Timeout);
         }
     }
 
-    /// A message does not arrive. The sender notices it when the retransmission timeout expires.
-    fn attempt_failed(
+    fn packet_arrived(
         &mut self,
-        segment_id: SegmentId,
-        tcp_message: TcpMessage<T::Message>,
-        reason: DropReason,
+        id: ConnectionId,
+        direction: Direction,
+        packet: u16,
+        loses_acknowledgement: bool,
     ) {
-        let TcpMessage { channel, in_flight, .. } = tcp_message;
-        let is_blocked = reason == DropReason::Blocked;
-        let step = if is_blocked { MessageStep::AttemptBlocked } else { MessageStep::AttemptLost };
-        self.log_message(channel, &in_flight, step);
-        if self.tcp_connections.record_drop(segment_id, reason as u8) {
-            self.report_missing(&in_flight, reason); // Counts once, even if it is lost several times.
+        let (_, [from, to]) = self.ends_of(id, direction);
+        if self.partitions().blocks(from, to) {
+            return self.packet_lost(id, direction, packet, DropReason::Blocked);
         }
-        if let Transport::Tcp { rto } = self.network.transport(self.sender_and_receiver(&in_flight), channel)
-        {
-            let retransmit_at = in_flight.sent.0 + self.tcp_connections.retransmit_after(segment_id, rto);
-            self.note_in_flight(in_flight.from, in_flight.to, retransmit_at.max(self.now));
-            self.schedule(retransmit_at.max(self.now), ScheduledEvent::TcpRetransmit(segment_id));
+        let [sender, (receiver, generation)] = direction.order(self.tcp_connections.get(id).key.ends);
+        if self.generation_if_up(receiver) != Some(generation) {
+            return self.find_receiver_down(id, direction);
+        }
+        let stream = self.tcp_connections.get(id).stream(direction);
+        stream.in_packet(packet).for_each(|segment| segment.state = SegmentState::Arrived);
+        if self.has_crashed(sender) {
+            self.give_up_if_stalled(id, direction);
+        } else if self.partitions().blocks(to, from) {
+            self.miss_acknowledgement(id, direction, DropReason::Blocked);
+        } else if loses_acknowledgement {
+            self.miss_acknowledgement(id, direction, DropReason::Lost);
+        } else if self.tcp_connections.get(id).stream(direction).stall.take().is_some() {
+            self.transmit(id, direction, Occasion::Acknowledgement);
+        }
+    }
+
+    /// A sender that has crashed sends nothing again. Its connection ends after what has arrived is delivered.
+    fn give_up_if_stalled(&mut self, id: ConnectionId, direction: Direction) {
+        if self.tcp_connections.get(id).stream(direction).stall.is_some() {
+            self.schedule(self.now, ScheduledEvent::Tcp(id, TcpEvent::GiveUp));
+        }
+    }
+
+    /// Messages to a crashed process are lost. They do not delay those to its next process.
+    fn find_receiver_down(&mut self, id: ConnectionId, direction: Direction) {
+        let connection = self.tcp_connections.get(id);
+        let (channel, phase) = (connection.key.channel, connection.phase);
+        for TcpMessage { in_flight, .. } in connection.stream(direction).reset() {
+            self.log_message(channel, &in_flight, MessageStep::ReceiverDown);
+            self.lose_message(&in_flight);
+            if self.node_states[in_flight.to.as_usize()].has(NodeFlag::RefusesConnections) {
+                self.send_refusal(in_flight);
+            }
+        }
+        if phase != ConnectionPhase::Open {
+            self.discard_all(id);
         }
     }
 }
 
 impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
-    /// The retransmission timeout of a message expires.
-    pub(super) fn retransmit(&mut self, segment_id: SegmentId) {
+    #[inline(never)]
+    pub(super) fn handle_tcp_event(&mut self, id: ConnectionId, event: TcpEvent) {
         let state = &mut self.state;
-        let Some(TcpMessage { in_flight, .. }) = state.tcp_connections.message(segment_id) else { return };
-        let sender = state.generation_if_up(in_flight.from);
-        match state.tcp_connections.retransmit(segment_id, sender) {
-            Some((tcp_message, previous_attempts)) => {
-                state.attempt(segment_id, tcp_message, previous_attempts)
-            }
-            None => self.deliver_settled(segment_id, in_flight.to),
+        if !state.tcp_connections.exists(id) {
+            return;
         }
+        let [client, server] = state.tcp_connections.get(id).key.ends;
+        match event {
+            TcpEvent::Arrival { direction, packet, loses_acknowledgement } => {
+                state.packet_arrived(id, direction, packet, loses_acknowledgement);
+                self.deliver_in_order(id, direction);
+            }
+            _ if state.has_crashed(client) || state.has_crashed(server) => state.discard_all(id),
+            // The kernel does this even while the process is paused.
+            TcpEvent::Retransmit(direction) => state.retransmit(id, direction),
+            _ if state.delay_if_paused(client.0, ScheduledEvent::Tcp(id, event)) => (),
+            TcpEvent::GiveUp => state.give_up_if_due(id),
+            TcpEvent::Connect => state.reconnect(id),
+        }
+        self.state.tcp_connections.release_if_idle(id);
     }
 
-    /// A message arrives at the host of its receiver.
-    pub(super) fn tcp_message_arrived(&mut self, segment_id: SegmentId) {
-        let state = &mut self.state;
-        let Some(tcp_message) = state.tcp_connections.message(segment_id) else { return };
-        let in_flight = tcp_message.in_flight;
-        let [from, to] = state.sender_and_receiver(&in_flight);
-        if state.partitions().blocks(from, to) {
-            return state.attempt_failed(segment_id, tcp_message, DropReason::Blocked);
-        }
-        match state.generation_if_up(in_flight.to) {
-            Some(generation) => state.tcp_connections.arrived(segment_id, generation),
-            None => {
-                state.tcp_connections.refused(segment_id);
-                state.log_message(tcp_message.channel, &in_flight, MessageStep::ReceiverDown);
-                state.lose_message(&in_flight);
-                if state.node_states[in_flight.to.as_usize()].has(NodeFlag::RefusesConnections) {
-                    state.send_refusal(in_flight);
-                }
-            }
-        }
-        self.deliver_settled(segment_id, in_flight.to);
-    }
-
-    /// Delivers all messages that no longer wait for an earlier one, or gives them up.
-    fn deliver_settled(&mut self, segment_id: SegmentId, to: NodeIndex) {
-        while let Some(settled) =
-            self.state.tcp_connections.next_settled(segment_id, self.state.generation_if_up(to))
+    /// Delivers all segments that no longer wait for an earlier one.
+    fn deliver_in_order(&mut self, id: ConnectionId, direction: Direction) {
+        let channel = self.state.tcp_connections.get(id).key.channel;
+        while self.state.tcp_connections.exists(id)
+            && let Some(segment) = self.state.tcp_connections.get(id).stream(direction).next_in_order()
         {
-            match settled {
-                Settled::Delivered(TcpMessage { channel, in_flight, .. }) => {
-                    let now = self.state.now;
-                    self.message_reached_host(channel, in_flight, now);
+            match segment.message {
+                Some(TcpMessage { in_flight, .. }) => {
+                    self.message_reached_host(channel, in_flight, self.state.now)
                 }
-                Settled::Lost(TcpMessage { channel, in_flight, .. }) => {
-                    self.state.discard_unread(channel, &in_flight)
-                }
+                None => self.state.continue_handshake(id, direction),
             }
         }
     }

@@ -173,8 +173,10 @@ impl TraceWriter<'_, '_> {
             MessageStep::Lost | MessageStep::AttemptLost => "is lost",
             MessageStep::Blocked | MessageStep::AttemptBlocked => "is blocked",
             MessageStep::ConnectionRefused => "is refused",
-            MessageStep::ReceiverPaused | MessageStep::Queued => "waits",
-            MessageStep::ReceiveBufferFull | MessageStep::QueueFull => "is dropped",
+            MessageStep::ReceiverPaused | MessageStep::Queued | MessageStep::ConnectionStalled => "waits",
+            MessageStep::ReceiveBufferFull | MessageStep::QueueFull | MessageStep::ConnectionClosed => {
+                "is dropped"
+            }
             MessageStep::ReceiverDown => "finds the node down",
             MessageStep::DiscardedUnread => "is discarded unread",
         };
@@ -184,6 +186,8 @@ impl TraceWriter<'_, '_> {
             | MessageStep::SentAgain
             | MessageStep::Lost
             | MessageStep::AttemptLost
+            | MessageStep::ConnectionStalled
+            | MessageStep::ConnectionClosed
             | MessageStep::ConnectionRefused => true,
             _ => false,
         };

@@ -252,6 +252,8 @@ fn step_text(step: MessageStep, to: &str) -> String {
         MessageStep::Blocked => "is blocked by a partition".to_owned(),
         MessageStep::AttemptLost => "is lost, and TCP will send it again".to_owned(),
         MessageStep::AttemptBlocked => "is blocked by a partition, and TCP will send it again".to_owned(),
+        MessageStep::ConnectionStalled => "must wait, because its connection is stalled".to_owned(),
+        MessageStep::ConnectionClosed => "is dropped, because its connection is closed".to_owned(),
         MessageStep::ReceiverPaused => format!("must wait, because {to} is paused"),
         MessageStep::ReceiveBufferFull => {
             format!("is dropped, because {to} is paused and its receive buffer is full")
@@ -271,8 +273,12 @@ fn group_of(step: MessageStep) -> &'static str {
         MessageStep::Copied => "duplicated message",
         MessageStep::Lost | MessageStep::AttemptLost => "lost message",
         MessageStep::Blocked | MessageStep::AttemptBlocked => "blocked message",
-        MessageStep::ReceiverPaused | MessageStep::Queued => "queued message",
-        MessageStep::ReceiveBufferFull | MessageStep::QueueFull => "dropped message",
+        MessageStep::ReceiverPaused | MessageStep::Queued | MessageStep::ConnectionStalled => {
+            "queued message"
+        }
+        MessageStep::ReceiveBufferFull | MessageStep::QueueFull | MessageStep::ConnectionClosed => {
+            "dropped message"
+        }
         MessageStep::ReceiverDown | MessageStep::DiscardedUnread | MessageStep::ConnectionRefused => {
             "undeliverable message"
         }

@@ -72,7 +72,12 @@ fn the_log_contains_every_message_crash_and_wrong_opinion() {
         let sum = |counts: &[u64]| counts.iter().sum::<u64>();
         assert_eq!(messages(&[MessageStep::Sent]), sum(&traffic.sent), "sent in {name}");
         assert_eq!(messages(&[MessageStep::Received]), sum(&traffic.delivered), "delivered in {name}");
-        let steps = [MessageStep::Lost, MessageStep::ReceiverDown, MessageStep::DiscardedUnread];
+        let steps = [
+            MessageStep::Lost,
+            MessageStep::ReceiverDown,
+            MessageStep::DiscardedUnread,
+            MessageStep::ConnectionClosed,
+        ];
         assert_eq!(messages(&steps), sum(&traffic.lost), "lost in {name}");
         assert_eq!(messages(&[MessageStep::Blocked]), sum(&traffic.blocked), "blocked in {name}");
         let steps = [MessageStep::ReceiveBufferFull, MessageStep::QueueFull];

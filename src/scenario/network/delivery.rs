@@ -27,8 +27,8 @@ crate::table! {
         transport: TransportKind = optional::<TransportKind>().or("`\"udp\"`")
             => transport.unwrap_or(context.default.transport),
         /// The first retransmission timeout. Only with `"tcp"`.
-        rto: Option<Span> = optional::<Span>().above(0).or("`\"200ms\"`") => (transport == TransportKind::Tcp)
-            .then_some(rto.or(context.default.rto).unwrap_or(Span::from_millis(200))),
+        rto: Option<Span> = optional::<Span>().above(0).or("`\"208ms\"`") => (transport == TransportKind::Tcp)
+            .then_some(rto.or(context.default.rto).unwrap_or(Span::from_millis(208))),
     }
     check DeliveryConfig::check;
 }
@@ -77,9 +77,11 @@ impl DeliveryConfig {
 
     /// The share of lost messages.
     pub(crate) fn mean_loss(&self) -> f64 {
-        if self.transport == TransportKind::Tcp {
-            return 0.0;
-        }
+        if self.transport == TransportKind::Tcp { 0.0 } else { self.packet_loss() }
+    }
+
+    /// The share of lost packets.
+    pub(crate) fn packet_loss(&self) -> f64 {
         let in_bursts = self.bursts.map_or(0.0, |bursts| bursts.mean_loss());
         1.0 - (1.0 - self.loss) * (1.0 - in_bursts)
     }

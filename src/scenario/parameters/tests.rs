@@ -32,11 +32,16 @@ fn a_parameter_sets_the_keys_that_depend_on_it() {
         ("kafka-consumer", "session.timeout.ms=20s", "detector.timeout=20s"),
         ("kafka-consumer", "session.timeout.ms=20000 detector.timeout=9s", "detector.timeout=9s"),
         ("hdfs-datanode", "dfs.heartbeat.interval=1", "topology.interval=1s detector.timeout=610s"),
-        ("zookeeper-session", "sessionTimeout=40s", "detector.timeout=40s"),
+        (
+            "zookeeper-session",
+            "sessionTimeout=45s",
+            "detector.timeout=45s topology.interval=15s network.reconnect_after=15s network.connect_timeout=15s",
+        ),
         (
             "etcd-raft",
             "heartbeat-interval=300 election-timeout=2s",
-            "topology.interval=300ms topology.election_timeout=['1.5s','3.3s'] detector.timeout=3.3s",
+            "topology.interval=300ms topology.election_timeout=['1.5s','3.3s'] detector.timeout=3.3s \
+             topology.tick=300ms network.connect_timeout=3s",
         ),
     ] {
         let resolved = |sets| read(system, sets).expect(sets).to_resolved_toml();

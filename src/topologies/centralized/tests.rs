@@ -12,7 +12,14 @@ const N1: NodeId = NodeId(1);
 
 fn config() -> Centralized {
     let (heartbeat_schedule, monitors) = (HeartbeatSchedule::aligned(Span::from_secs(5)), Monitors::one());
-    Centralized { heartbeat_schedule, monitors, acknowledge: false, ack_timeout: None, announce: false }
+    Centralized {
+        heartbeat_schedule,
+        monitors,
+        acknowledge: false,
+        ack_timeout: None,
+        announce: false,
+        expiry_is_final: false,
+    }
 }
 
 /// Three monitors, of which two are standbys with a takeover timeout of ten seconds.

@@ -1,12 +1,12 @@
 //! Elections: the election timeout, pre-votes and votes.
 
 use super::state::MemberState;
-use super::{Leader, Message, Timer, majority, others};
+use super::{CandidateRule, HeartbeatSenders, Leader, Message, Timer, majority, others};
 use crate::engine::cluster::NodeId;
 use crate::engine::rng::RandomPurpose;
 use crate::engine::traits::{Context, ElectionRole, SuspicionReason};
 use crate::units::range::MinMax;
-use crate::units::time::Time;
+use crate::units::time::{Span, Time};
 
 impl Leader {
     /// Starts the election timeout again, with a new random duration.
@@ -49,6 +49,11 @@ impl Leader {
             self.schedule_election_check(state, context);
             return;
         }
+        self.look_for_leader(state, context);
+    }
+
+    /// Gives up the present leader, and tries to replace it.
+    pub(super) fn look_for_leader(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
         if let Some(leader) = state.leader.take() {
             state.dead.add(leader);
             context.consider_dead(leader, SuspicionReason::Silence(state.leader_sent_at));
@@ -83,9 +88,39 @@ impl Leader {
         self.reset_election_timer(state, context);
         if self.count_vote(state, context, None) {
             self.become_leader(state, context);
+        } else if self.candidate == CandidateRule::First && self.election_delay > Span::ZERO {
+            context.wake_at(context.now() + self.election_delay, Timer::ElectionDelay(state.term));
         } else {
-            others(context.cluster(), context.me())
-                .for_each(|other| context.send(other, Message::VoteRequest(state.term)));
+            request_votes(state, context);
+        }
+    }
+
+    pub(super) fn after_election_delay(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        term: u32,
+    ) {
+        let voters = state.votes_received.as_slice();
+        let is_highest = voters.len() >= majority(context.cluster()) && voters.last() == Some(&context.me());
+        match self.candidate {
+            _ if term != state.term => (),
+            CandidateRule::First if state.role == ElectionRole::Candidate => request_votes(state, context),
+            CandidateRule::Highest if state.in_pre_vote && is_highest => self.start_election(state, context),
+            CandidateRule::First | CandidateRule::Highest => (),
+        }
+    }
+
+    /// Another member has no leader either.
+    fn count_pre_vote(&self, state: &mut MemberState, context: &mut impl Context<Self>, voter: NodeId) {
+        if !self.count_vote(state, context, Some(voter)) {
+            return;
+        }
+        match self.candidate {
+            CandidateRule::First => self.start_election(state, context),
+            CandidateRule::Highest => {
+                context.wake_at(context.now() + self.election_delay, Timer::ElectionDelay(state.term));
+            }
         }
     }
 
@@ -102,6 +137,7 @@ impl Leader {
         state.votes_received.add(voter.unwrap_or(context.me()));
         state.votes_received.as_slice().len() >= majority(context.cluster())
     }
+
     pub(super) fn on_vote_request(
         &self,
         state: &mut MemberState,
@@ -145,6 +181,12 @@ impl Leader {
         let is_possible = term > state.term || term == state.term && !state.has_voted;
         let granted = is_possible && self.may_vote(state, context) && !self.has_live_leader(state, context);
         context.send(from, Message::PreVote(if granted { term } else { state.term }, granted));
+        if granted && self.candidate == CandidateRule::Highest {
+            if !state.in_pre_vote {
+                self.look_for_leader(state, context);
+            }
+            self.count_pre_vote(state, context, from);
+        }
     }
 
     pub(super) fn on_pre_vote(
@@ -155,9 +197,15 @@ impl Leader {
         (term, granted): (u32, bool),
     ) {
         if !granted {
+            // The others may be waiting for this node, so it asks again with their term.
+            let asks_again =
+                self.candidate == CandidateRule::Highest && state.in_pre_vote && term > state.term;
             self.observe_term(state, context, term);
-        } else if state.in_pre_vote && term == state.term + 1 && self.count_vote(state, context, Some(from)) {
-            self.start_election(state, context);
+            if asks_again {
+                self.start_pre_vote(state, context);
+            }
+        } else if state.in_pre_vote && term == state.term + 1 {
+            self.count_pre_vote(state, context, from);
         }
     }
 
@@ -171,15 +219,26 @@ impl Leader {
     }
 
     /// After a restart, a member does not know whether it has voted. It waits until that election must be over.
-    fn may_vote(&self, state: &MemberState, context: &impl Context<Self>) -> bool {
+    pub(super) fn may_vote(&self, state: &MemberState, context: &impl Context<Self>) -> bool {
         context.now() >= state.abstains_until
     }
 
-    /// Whether it is the leader, or has received a message of its leader within the minimum election timeout.
+    /// Whether it is the leader, or has recently received a message of its leader.
     fn has_live_leader(&self, state: &MemberState, context: &impl Context<Self>) -> bool {
-        let min = self.election_timeout.min;
-        let follows_leader = state.leader.is_some() && context.now() <= state.leader_received_at + min;
-        state.role == ElectionRole::Leader || follows_leader
+        state.role == ElectionRole::Leader
+            || state.leader.is_some() && context.now() <= self.loyal_until(state)
+    }
+
+    /// Until when a follower refuses to vote against its leader. That is about the minimum election timeout.
+    fn loyal_until(&self, state: &MemberState) -> Time {
+        let (received, min) = (state.leader_received_at, self.election_timeout.min);
+        if self.heartbeats == HeartbeatSenders::All {
+            // A candidate may have had its last reply an interval earlier, without having missed anything.
+            return received + (min - self.heartbeat_schedule.interval);
+        }
+        // It waits for its next tick. Its election timeout also ends with a tick, which gives their phase.
+        let beyond_min = state.election_deadline.nanos().saturating_sub((received + min).nanos());
+        received + min + self.tick.map_or(Span::ZERO, |tick| Span::from_nanos(beyond_min % tick.nanos()))
     }
 
     pub(super) fn become_follower(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
@@ -193,4 +252,9 @@ impl Leader {
             self.reset_election_timer(state, context);
         }
     }
+}
+
+fn request_votes(state: &MemberState, context: &mut impl Context<Leader>) {
+    others(context.cluster(), context.me())
+        .for_each(|other| context.send(other, Message::VoteRequest(state.term)));
 }

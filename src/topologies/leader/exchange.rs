@@ -86,7 +86,6 @@ impl Leader {
         if !self.check_quorum {
             return;
         }
-        let min = self.election_timeout.min;
         let mut next_check = state.next_quorum_check;
         loop {
             let mut are_all_recorded = true;
@@ -100,7 +99,8 @@ impl Leader {
             if are_all_recorded {
                 break;
             }
-            next_check = (state.majority_replied_since(majority(context.cluster())) + min).just_after();
+            next_check =
+                self.next_quorum_check(state.majority_replied_since(majority(context.cluster())), next_check);
         }
         if next_check != state.next_quorum_check {
             state.next_quorum_check = context.wake_at(next_check, Timer::CheckQuorum);

@@ -4,7 +4,7 @@ use super::state::MemberState;
 use super::{DeadNodes, DueTime, HeartbeatSenders, Leader, Message, Timer, majority, others};
 use crate::engine::cluster::NodeId;
 use crate::engine::traits::{Context, ElectionRole, SuspicionReason};
-use crate::units::time::Time;
+use crate::units::time::{Span, Time};
 
 impl Leader {
     /// Every message shows that its sender is alive.
@@ -258,8 +258,19 @@ impl Leader {
         context: &mut impl Context<Self>,
         replied_at: Time,
     ) {
-        let min = self.election_timeout.min;
-        state.next_quorum_check = context.wake_at((replied_at + min).just_after(), Timer::CheckQuorum);
+        state.next_quorum_check =
+            context.wake_at(self.next_quorum_check(replied_at, context.now()), Timer::CheckQuorum);
+    }
+
+    /// A leader that counts ticks checks once in each period. Others check as soon as the replies are too old.
+    pub(super) fn next_quorum_check(&self, replied_at: Time, now: Time) -> Time {
+        let start = if self.tick.is_some() { now } else { replied_at };
+        (start + self.quorum_period()).just_after()
+    }
+
+    /// The minimum election timeout. That of a follower begins between two ticks, so it is up to a tick shorter.
+    fn quorum_period(&self) -> Span {
+        self.election_timeout.min + self.tick.unwrap_or_default()
     }
 
     /// Steps down if no majority has replied within the minimum election timeout.
@@ -271,8 +282,7 @@ impl Leader {
         if replied_at == Time::NEVER {
             return; // The leader is the only member.
         }
-        let min = self.election_timeout.min;
-        if context.now() > replied_at + min {
+        if context.now() > replied_at + self.quorum_period() {
             self.become_follower(state, context);
         } else {
             self.schedule_quorum_check(state, context, replied_at);

@@ -3,7 +3,7 @@
 use crate::engine::cluster::NodeId;
 use crate::engine::traits::ElectionRole;
 use crate::topologies::DueTime;
-use crate::units::time::Time;
+use crate::units::time::{Span, Time};
 
 /// The state of a member. A restart deletes all of it.
 pub(crate) struct MemberState {
@@ -72,6 +72,14 @@ impl MemberState {
             last_replies: Vec::new(),
             sorted_replies: Vec::new(),
             next_quorum_check: Time::NEVER,
+        }
+    }
+
+    /// Its timers have stood still for this time.
+    pub(super) fn postpone_timeouts(&mut self, delay: Span) {
+        let times = [&mut self.election_deadline, &mut self.leader_received_at, &mut self.next_quorum_check];
+        for time in times.into_iter().chain(&mut self.last_replies).filter(|time| **time != Time::NEVER) {
+            *time += delay;
         }
     }
 

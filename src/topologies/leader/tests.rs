@@ -22,6 +22,10 @@ fn config() -> Leader {
         pre_vote: false,
         check_quorum: false,
         heartbeats: HeartbeatSenders::Leader,
+        tick: None,
+        candidate: super::CandidateRule::First,
+        election_delay: Span::ZERO,
+        evict_followers: true,
     }
 }
 

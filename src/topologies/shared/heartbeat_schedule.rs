@@ -6,7 +6,7 @@ use crate::config::{Keyword, TableReader, default, optional};
 use crate::engine::cluster::NodeId;
 use crate::engine::exchange::{Exchange, IntervalStart, JitteredInterval};
 use crate::engine::rng::RandomPurpose;
-use crate::engine::traits::{Context, MissedTimers, Properties, Topology};
+use crate::engine::traits::{Context, MissedTimers, Properties, ResumeOrder, Topology};
 use crate::units::range::MinMax;
 use crate::units::time::{Span, Time};
 
@@ -25,6 +25,8 @@ crate::table! {
             => jitter.filter(|bounds| *bounds != MinMax::default()),
         /// How many missed heartbeats a node sends after a pause.
         pub catch_up: MissedTimers = default(MissedTimers::One),
+        /// What a node handles first after a pause: expired timeouts, or the messages that have waited.
+        pub on_resume: ResumeOrder = default(ResumeOrder::TimersFirst),
     }
     check HeartbeatSchedule::check;
 }
@@ -52,6 +54,7 @@ pub(crate) enum IntervalMode {
 impl Keyword for Phase {}
 impl Keyword for IntervalMode {}
 impl Keyword for MissedTimers {}
+impl Keyword for ResumeOrder {}
 
 /// When a periodic timer was due according to the schedule, without jitter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -193,7 +196,6 @@ impl HeartbeatSchedule {
             period: self.period(),
             interval_start: self.interval_start(IntervalStart::AfterSending(Span::ZERO)),
             jitter_of: member,
-            shares_links: false,
             protocol_timeout: None,
         }
     }
@@ -261,6 +263,7 @@ impl HeartbeatSchedule {
     pub(crate) fn properties(&self) -> Properties {
         Properties {
             phase_interval: (self.phase == Phase::Random).then_some(self.interval),
+            on_resume: self.on_resume,
             ..Properties::default()
         }
     }

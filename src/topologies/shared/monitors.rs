@@ -10,7 +10,9 @@ use super::heartbeat_schedule::HeartbeatSchedule;
 use super::quorum::{Quorum, QuorumState, Vote};
 use crate::config::{Keyword, TableReader, default, keys_of, optional};
 use crate::engine::cluster::{Cluster, NodeId, NodeRole};
-use crate::engine::traits::{Capacity, Context, ObserverGroup, Opinion, Properties, Topology, Watches};
+use crate::engine::traits::{
+    Capacity, Context, MonitorLease, ObserverGroup, Opinion, Properties, Topology, Watches,
+};
 use crate::topologies::{DetectionModel, EventTraffic, Initiator, TopologyReadContext, TrafficPattern};
 use crate::units::time::{Span, Time};
 
@@ -28,6 +30,10 @@ crate::table! {
         /// Set if there are standbys.
         #[serde(flatten)]
         failover: Option<Failover> = keys_of::<Failover>() => (redundancy == Redundancy::Standby).then_some(failover),
+        /// A successor replaces a monitor that is down, paused or isolated for this long, and starts all timeouts again.
+        replaced_after: Option<Span> = optional().above(0),
+        /// Without `replaced_after`: a monitor exits if it is isolated for this long, and starts again afterwards.
+        exits_after: Option<Span> = optional().above(0),
         /// How fast a monitor processes messages.
         capacity: Option<Capacity> = optional(),
     }
@@ -94,6 +100,12 @@ impl Monitors {
             table.report("quorum", reason, "make quorum at most monitors; a majority is usual");
             return;
         }
+        if self.watch_monitors || self.have_standbys() {
+            for key in ["replaced_after", "exits_after"].into_iter().filter(|key| table.has(key)) {
+                let reason = format!("`{key}` cannot be combined with standbys or watch_monitors");
+                table.report(key, reason, format!("remove {key}"));
+            }
+        }
         if self.redundancy == Redundancy::All {
             let help = "write redundancy = \"standby\", or remove the key";
             return Failover::reject(table, "without standby monitors", help);
@@ -116,7 +128,16 @@ impl Monitors {
     #[cfg(test)]
     pub(in crate::topologies) fn one() -> Monitors {
         let (quorum, redundancy) = (Quorum { size: 1, repeat_interval: Span::SECOND }, Redundancy::All);
-        Monitors { monitors: 1, quorum, redundancy, watch_monitors: false, failover: None, capacity: None }
+        Monitors {
+            monitors: 1,
+            quorum,
+            redundancy,
+            watch_monitors: false,
+            failover: None,
+            replaced_after: None,
+            exits_after: None,
+            capacity: None,
+        }
     }
 
     /// The same, but members also watch the monitors. For tests.
@@ -197,6 +218,10 @@ impl Monitors {
             // A standby can take over at any time, and a queue lets heartbeats delay each other.
             has_exchanges: !self.have_standbys() && self.capacity.is_none(),
             capacity: self.capacity,
+            monitor_lease: self
+                .replaced_after
+                .or(self.exits_after)
+                .map(|duration| MonitorLease { duration, has_successor: self.replaced_after.is_some() }),
             ..heartbeat_schedule.properties()
         }
     }

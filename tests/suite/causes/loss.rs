@@ -142,13 +142,13 @@ const CASES: [Case; 13] = [
         wrong_opinions: Rows(&["m0 n0 12.501000001 13.001 corrected loss 9 6 0 0 0 -"]),
     },
     Case {
-        name: "TCP sends a heartbeat three times in vain, and later ones wait for it",
+        name: "TCP sends a heartbeat four times in vain, and later ones wait for it",
         scenario: r#"
             cluster.nodes = 1
             network = { transport = "tcp", rto = "500ms" }
             faults = [{ kind = "degrade", nodes = "n0", loss = 1.0, at = "9900ms", for = "3s" }]"#,
-        // Sent at 10 s, 10.5 s, 11.5 s and 13.5 s. The heartbeats of 11 s and 12 s were lost too.
-        wrong_opinions: Rows(&["m0 n0 12.501000001 13.501 corrected loss 9 3 0 0 0 0.999999999"]),
+        // Sent at 10 s, 10.5 s, 11 s, 12 s and 14 s. The heartbeats of 11 s and 12 s had to wait.
+        wrong_opinions: Rows(&["m0 n0 12.501000001 14.001 corrected loss 9 3 0 0 0 1.499999999"]),
     },
 ];
 

@@ -97,7 +97,7 @@ const CASES: [Case; 11] = [
             cluster.nodes = 1
             network = { transport = "tcp", rto = "500ms" }
             faults = [{ kind = "partition", isolate = "n0", at = "9900ms", for = "3s" }]"#,
-        wrong_opinions: Rows(&["m0 n0 12.501000001 13.501 corrected partition 9 0 3 0 0 0.999999999"]),
+        wrong_opinions: Rows(&["m0 n0 12.501000001 14.001 corrected partition 9 0 3 0 0 1.499999999"]),
     },
     Case {
         name: "a partition counts more than packet loss and pauses",

@@ -18,8 +18,8 @@ fn times(seed: u64, loss: f64, lines: &str) -> Vec<f64> {
     detection_times(&experiment.run(200, &(runs(40, 0.0, 120.0) + TCP + lines + &crashes)))
 }
 
-/// Each retransmission timeout is twice as long as the one before, so k losses in a row cost (2ᵏ − 1) rto.
-/// P(detection time = L) = 1 − p; mean detection time = L + rto p / (1 − 2p).
+/// Retransmission timeouts double from the third one on, so k losses in a row cost 2ᵏ⁻¹ rto.
+/// P(detection time = L) = 1 − p; mean detection time = L + rto p (1 − p) / (1 − 2p).
 #[test]
 fn a_closed_connection_is_detected_after_one_tcp_latency() {
     const RTO: f64 = 0.1;
@@ -29,9 +29,9 @@ fn a_closed_connection_is_detected_after_one_tcp_latency() {
         answers.case(parameters!(loss));
         let at_once = times.iter().filter(|time| **time < LATENCY + 1e-4).count();
         answers.share("share detected after one latency", 1.0 - loss, at_once, times.len());
-        let extra = RTO * loss / (1.0 - 2.0 * loss);
+        let extra = RTO * loss * (1.0 - loss) / (1.0 - 2.0 * loss);
         // The variance is finite only for a loss below a quarter.
-        let squares = (1.0 - loss) / (1.0 - 4.0 * loss) - 2.0 * (1.0 - loss) / (1.0 - 2.0 * loss) + 1.0;
+        let squares = loss * (1.0 - loss) / (1.0 - 4.0 * loss);
         let sd = (RTO * RTO * squares - extra * extra).max(1e-18).sqrt();
         answers.mean("mean detection time (s)", LATENCY + extra, sd, &times);
     }

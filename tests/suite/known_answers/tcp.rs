@@ -15,21 +15,22 @@ fn simulate(seed: u64, interval: f64, loss: f64, rto: f64, tolerated: f64, horiz
     let detector = format!("{}, timestamp = 'sent'", timeout_detector(interval + LATENCY + tolerated));
     let latency = Constant(LATENCY);
     let experiment = Experiment { seed, interval, detector, latency, loss, ..Experiment::default() };
-    experiment.run(NODES, &(runs(40, 100.0, horizon) + &tcp(rto)))
+    let acknowledgements = "network.links = [{ from = 'm0', to = 'all', loss = 0.0 }]\n";
+    experiment.run(NODES, &(runs(40, 100.0, horizon) + &tcp(rto) + acknowledgements))
 }
 
 fn tcp(rto: f64) -> String {
     format!("network.transport = 'tcp'\nnetwork.rto = {}\n", s(rto))
 }
 
-/// A heartbeat that is lost n times arrives (2ⁿ − 1) rto late. So mean latency = L + rto p / (1 − 2p), and
+/// A heartbeat that is lost n times arrives 2ⁿ⁻¹ rto late. So mean latency = L + rto p (1 − p) / (1 − 2p), and
 /// P(more than j retransmissions) = pʲ⁺¹.
 #[test]
 fn a_lost_heartbeat_is_delayed_by_timeouts_that_double() {
     const INTERVAL: f64 = 10.0;
     const RTO: f64 = 0.01;
     const HEARTBEATS: f64 = 1000.0;
-    let late = |lost: f64| RTO * (libm::exp2(lost) - 1.0);
+    let late = |lost: f64| RTO * libm::exp2(lost - 1.0).floor();
     let mut answers = AnswerTable::new("tcp");
     for (seed, loss) in (5901..).zip([0.05, 0.1, 0.2f64]) {
         for tolerated in 0..3 {
@@ -46,12 +47,12 @@ fn a_lost_heartbeat_is_delayed_by_timeouts_that_double() {
             let delays: Vec<f64> =
                 records.iter().flat_map(corrected_durations).map(|duration| duration + 1e-9).collect();
             for delay in &delays {
-                let losses = libm::log2(delay / RTO + 1.0).round();
+                let losses = libm::log2(delay / RTO).round() + 1.0;
                 assert!((delay - late(losses)).abs() < 5e-10, "{delay} s is no sum of timeouts");
             }
             let mean = LATENCY + delays.iter().sum::<f64>() / heartbeats as f64;
-            let extra = RTO * loss / (1.0 - 2.0 * loss);
-            let squares = (1.0 - loss) / (1.0 - 4.0 * loss) - 2.0 * (1.0 - loss) / (1.0 - 2.0 * loss) + 1.0;
+            let extra = RTO * loss * (1.0 - loss) / (1.0 - 2.0 * loss);
+            let squares = loss * (1.0 - loss) / (1.0 - 4.0 * loss);
             let sd = (RTO * RTO * squares - extra * extra).sqrt();
             answers.estimate("mean latency (s)", LATENCY + extra, mean, sd, heartbeats);
         }
@@ -59,30 +60,47 @@ fn a_lost_heartbeat_is_delayed_by_timeouts_that_double() {
     answers.close();
 }
 
-/// interval, rto, loss; interval and rto are multiples of 10 ms
-const SHORT_INTERVALS: [(f64, f64, f64); 3] = [(0.15, 0.2, 0.05), (0.1, 0.2, 0.2), (0.25, 0.1, 0.3)];
-
-/// P(a heartbeat is late by more than x) = 1 − Π F(x + kη), with F the distribution of the delay of one
-/// heartbeat and the product over all k ≥ 0 before it. The share of time in which the newest heartbeat is
-/// missing is the mean of that over x from 0 to η.
+/// Heartbeats are sent at whole seconds, and an outage begins at 10.5 s. When does the next one arrive?
 #[test]
-#[ignore = "long: run by .ci/nightly"]
-fn a_heartbeat_waits_for_all_that_were_sent_before() {
-    const STEP: f64 = 0.01;
-    let mut answers = AnswerTable::new("tcp-order");
-    for (seed, (interval, rto, loss)) in (5951..).zip(SHORT_INTERVALS) {
-        // The delays are multiples of 10 ms.
-        let in_time = |x: f64| 1.0 - libm::pow(loss, libm::log2(x / rto + 1.0).floor() + 1.0);
-        let all_in_time =
-            |x: f64| (0..5000).map(|before| in_time(x + f64::from(before) * interval)).product::<f64>();
-        let steps = (interval / STEP).round() as u32;
-        let late = |step: u32| 1.0 - all_in_time((f64::from(step) + 0.5) * STEP);
-        let known = (0..steps).map(late).sum::<f64>() / f64::from(steps);
-        let records = simulate(seed, interval, loss, rto, 0.0, 1000.0);
-        answers.case(parameters!(interval, rto, loss));
-        let quantity = "share of time in which the newest heartbeat is late";
-        answers.ratio(quantity, known, &records, |run| (run.wrong_s(), run.pair_s()));
+fn the_use_of_connections_decides_when_an_outage_ends() {
+    const LONG: &str = "for = '14s'";
+    for (keys, outage, arrival) in [
+        // Retransmissions after 13.3 s and 26.6 s.
+        ("", LONG, 37.634),
+        // Only acknowledgements are blocked. Each of the eight timeouts begins one latency later.
+        ("", "for = '14s'\ndirection = 'in'", 37.724),
+        // The heartbeat of 12 s waits for the lost one. Its acknowledgement causes the retransmission.
+        ("rto = '5s'", "for = '1s'", 12.02),
+        // Handshakes at 16, 17, 18, 19, 20, 21, 23 and 27 s. One needs two latencies.
+        ("reconnect_after = '5s'", LONG, 27.03),
+        ("reconnect_after = '5s'\nreconnect_delay = ['500ms', '500ms']", LONG, 27.53),
+        ("reconnect_after = '5s'\nconnect_timeout = '8600ms'", LONG, 24.63),
+        ("connection = 'per-request'", LONG, 25.03),
+    ] {
+        let (topology, detector, latency) = (push_aligned(), timeout_detector(1.5), Constant(LATENCY));
+        let mut lines = runs(1, 0.0, 60.0) + "network.transport = 'tcp'\n";
+        lines.extend(keys.lines().map(|key| format!("network.{key}\n")));
+        lines += &format!("[[faults]]\nkind = 'partition'\nisolate = 'n0'\nat = '10.5s'\n{outage}");
+        let run =
+            Experiment { topology, detector, latency, ..Experiment::default() }.run(1, &lines).remove(0);
+        let ends: Vec<f64> = run.outcome.wrong_opinions.iter().map(|wrong| wrong.end.seconds()).collect();
+        assert_eq!(ends, [arrival], "{keys} {outage}");
     }
+}
+
+/// Only acknowledgements are lost. With rto = 0.3 s, a heartbeat is sent three times before the next one is due. If no
+/// acknowledgement arrives, the next one waits. So P(a heartbeat in time is followed by a late one) = p³.
+#[test]
+fn lost_acknowledgements_delay_later_heartbeats() {
+    const LOSS: f64 = 0.2;
+    let (detector, latency) = (timeout_detector(1.1), Constant(LATENCY));
+    let links = format!("network.links = [{{ from = 'm0', to = 'all', loss = {LOSS} }}]\n");
+    let experiment = Experiment { seed: 5951, interval: 1.0, detector, latency, ..Experiment::default() };
+    let records = experiment.run(NODES, &(runs(20, 0.0, 1000.0) + &tcp(0.3) + &links));
+    let late = records.iter().map(|run| run.outcome.wrong_opinions.len()).sum();
+    let mut answers = AnswerTable::new("tcp-acknowledgements");
+    answers.case(format!("loss={LOSS}"));
+    answers.share("wrong opinions per heartbeat", LOSS * LOSS * LOSS, late, 20 * 1000 * NODES as usize);
     answers.close();
 }
 
@@ -90,14 +108,14 @@ fn a_heartbeat_waits_for_all_that_were_sent_before() {
 const PARTITIONS: [(f64, f64); 4] = [(0.2, 15.0), (1.0, 20.0), (0.3, 13.7), (5.0, 40.2)];
 
 /// Heartbeats are sent at whole seconds. With TCP, the first one that the partition blocks is sent again at
-/// 11 s + (2ⁿ − 1) rto until it arrives. Later ones wait for it, and none is lost.
+/// 11 s + 2ⁿ⁻¹ rto until it arrives. Later ones wait for it, and none is lost.
 #[test]
 fn messages_blocked_by_a_partition_arrive_in_order_after_it() {
     const TIMEOUT: f64 = 1.5;
     let nanos = |seconds: f64| (seconds * 1e9).round();
     let mut answers = AnswerTable::new("tcp-partition");
     for (rto, heals) in PARTITIONS {
-        let mut attempts = (0..).map(|attempt| 11.0 + rto * (libm::exp2(f64::from(attempt)) - 1.0));
+        let mut attempts = (0..).map(|attempt| 11.0 + rto * libm::exp2(f64::from(attempt)));
         let resent = attempts.find(|attempt| *attempt >= heals - 1e-9).expect("retransmissions do not stop");
         let next = heals.ceil();
         for (transport, keys, back, delivered) in

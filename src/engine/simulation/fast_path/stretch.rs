@@ -15,6 +15,8 @@ pub(super) struct QuietLink<'a> {
     pub(super) receiver: NodeIndex,
     /// Whether the receiver is up.
     pub(super) is_up: bool,
+    /// Set if each round begins with a handshake, there and back.
+    pub(super) handshake: Option<[StableLink<'a>; 2]>,
     pub(super) outward: StableLink<'a>,
     /// Set if the receiver replies.
     pub(super) back: Option<StableLink<'a>>,
@@ -22,6 +24,26 @@ pub(super) struct QuietLink<'a> {
     pub(super) pair: Option<QuietPair>,
     /// When the last counted heartbeat arrives.
     pub(super) last_heartbeat: Option<Time>,
+}
+
+impl QuietLink<'_> {
+    /// When the first message of a round arrives; `None` if a packet is lost.
+    #[inline(always)]
+    fn deliver(&self, start: Time) -> Option<Time> {
+        self.outward.deliver(match &self.handshake {
+            Some([there, back]) => back.deliver(there.deliver(start)?)?,
+            None => start,
+        })
+    }
+
+    /// The same for several rounds, as in [`StableLink::arrivals`].
+    fn arrivals(&self, starts: &[Time], is_exact: bool, arrived: &mut Vec<Time>) {
+        if self.handshake.is_none() {
+            return self.outward.arrivals(starts, is_exact, arrived);
+        }
+        arrived.clear();
+        arrived.extend(starts.iter().map_while(|start| self.deliver(*start)));
+    }
 }
 
 /// The start of a round.
@@ -131,7 +153,7 @@ impl Stretch {
         let mut sent = &rounds.sent[..max];
         for (link, receiver) in links.iter().zip(&mut rounds.receivers) {
             // The latency of a reply depends on the exact time at which it is sent.
-            link.outward.arrivals(sent, is_exact || link.back.is_some(), &mut receiver.arrived);
+            link.arrivals(sent, is_exact || link.back.is_some(), &mut receiver.arrived);
             sent = &sent[..receiver.arrived.len()];
             match &link.back {
                 Some(back) => back.arrivals(&receiver.arrived, is_exact, &mut receiver.replied),
@@ -159,7 +181,7 @@ impl Stretch {
             let (mut arrived, mut first_reply) = (sent, Time::NEVER);
             for (number, link) in links.iter().enumerate() {
                 let receiver = &mut receivers[number];
-                arrived = link.outward.deliver(sent)?;
+                arrived = link.deliver(sent)?;
                 receiver.arrived.push(arrived);
                 if let Some(back) = &link.back {
                     let replied = back.deliver(arrived)?;
@@ -317,6 +339,7 @@ fn make_exact(round: usize, links: &[QuietLink<'_>], rounds: &mut RoundTimes) {
     for (link, receiver) in links.iter().zip(&mut rounds.receivers) {
         match &link.back {
             Some(back) => receiver.replied[round] = back.arrival(receiver.arrived[round]),
+            None if link.handshake.is_some() => (),
             None => receiver.arrived[round] = link.outward.arrival(rounds.sent[round]),
         }
     }

@@ -19,11 +19,7 @@ fn end(fault_id: u64) -> FaultEvent {
 }
 
 fn pause() -> FaultEffect {
-    FaultEffect::Pause(PauseEffect {
-        scope: PauseScope::Process,
-        receive_buffer: u32::MAX,
-        on_resume: ResumeOrder::TimersFirst,
-    })
+    FaultEffect::Pause(PauseEffect { scope: PauseScope::Process, receive_buffer: u32::MAX, on_resume: None })
 }
 
 const N0: u32 = 0;
@@ -103,7 +99,7 @@ fn a_full_receive_buffer_drops_messages() {
     let effect = FaultEffect::Pause(PauseEffect {
         scope: PauseScope::Process,
         receive_buffer: 3,
-        on_resume: ResumeOrder::MessagesFirst,
+        on_resume: Some(ResumeOrder::MessagesFirst),
     });
     let (lines, result) = run(&[(at(2), begin(1, M0, effect)), (at(6), end(1))], 6);
     let expected = [
@@ -122,7 +118,7 @@ fn a_paused_application_delays_only_messages_that_need_it() {
     let effect = FaultEffect::Pause(PauseEffect {
         scope: PauseScope::Application,
         receive_buffer: u32::MAX,
-        on_resume: ResumeOrder::TimersFirst,
+        on_resume: None,
     });
     let (lines, _) = run(&[(at(2), begin(1, M0, effect)), (at(6), end(1))], 6);
     let expected = [

@@ -239,6 +239,7 @@ fn default_config() -> Leader {
         pre_vote: false,
         check_quorum: false,
         heartbeats: HeartbeatSenders::Leader,
+        ..super::config()
     }
 }
 

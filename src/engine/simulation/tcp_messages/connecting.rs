@@ -1,0 +1,124 @@
+//! Opens connections, and replaces those that are stuck.
+
+use super::{Occasion, TcpEvent, TcpMessage};
+use crate::engine::event_log::MessageStep;
+use crate::engine::network::tcp::{ConnectionId, ConnectionPhase, Direction, Segment};
+use crate::engine::node_order::NodeIndex;
+use crate::engine::rng::RandomPurpose;
+use crate::engine::simulation::ScheduledEvent;
+use crate::engine::simulation::state::SimulationState;
+use crate::engine::traits::{Detector, Topology};
+use crate::units::range::MinMax;
+use crate::units::time::{Span, Time};
+
+impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
+    /// Whether a probe and its reply are themselves the handshake, as in a TCP health check.
+    pub(super) fn probes_only_connect(&self) -> bool {
+        self.run.network.connections.is_per_request && self.properties.host_message.is_some()
+    }
+
+    /// Whether each heartbeat or probe over TCP waits for a handshake.
+    pub(in crate::engine::simulation) fn requests_need_handshake(&self) -> bool {
+        self.run.network.connections.is_per_request && !self.probes_only_connect()
+    }
+
+    /// A new request ends the connection of the previous one.
+    pub(super) fn open_for_request(&mut self, previous: ConnectionId) -> ConnectionId {
+        self.discard_all(previous);
+        let id = self.tcp_connections.renew(previous, ConnectionPhase::Open);
+        if self.requests_need_handshake() {
+            self.send_handshake(id, Direction::ToServer);
+        }
+        id
+    }
+
+    pub(super) fn reconnect(&mut self, id: ConnectionId) {
+        self.give_up_at(id, self.now + self.run.network.connections.connect_timeout);
+        self.send_handshake(id, Direction::ToServer);
+    }
+
+    fn send_handshake(&mut self, id: ConnectionId, direction: Direction) {
+        let connection = self.tcp_connections.get(id);
+        connection.phase = ConnectionPhase::Handshake;
+        connection.stream(direction).segments.push_front(Segment::new(None, self.now));
+        self.transmit(id, direction, Occasion::NewMessage);
+    }
+
+    /// A step of the handshake has arrived. The kernel answers, even if the process is paused.
+    pub(super) fn continue_handshake(&mut self, id: ConnectionId, arrived: Direction) {
+        if arrived == Direction::ToServer {
+            return self.send_handshake(id, Direction::ToClient);
+        }
+        self.tcp_connections.get(id).establish(self.now);
+        for direction in Direction::BOTH {
+            self.transmit(id, direction, Occasion::NewMessage);
+        }
+    }
+
+    /// Sets the timer of the client for the oldest message, unless it is set.
+    pub(super) fn plan_to_give_up(&mut self, id: ConnectionId) {
+        let connection = self.tcp_connections.get(id);
+        if let (None, Some(since)) = (connection.give_up_at, connection.stuck_since()) {
+            self.give_up_at(id, (since + self.run.network.connections.reconnect_after).max(self.now));
+        }
+    }
+
+    fn give_up_at(&mut self, id: ConnectionId, time: Time) {
+        self.tcp_connections.get(id).give_up_at = Some(time);
+        self.schedule(time, ScheduledEvent::Tcp(id, TcpEvent::GiveUp));
+    }
+
+    pub(super) fn give_up_if_due(&mut self, id: ConnectionId) {
+        let connection = self.tcp_connections.get(id);
+        if connection.give_up_at.take_if(|time| *time <= self.now).is_none() {
+            return; // This timer is outdated.
+        }
+        let is_overdue = |since| since + self.run.network.connections.reconnect_after <= self.now;
+        if connection.phase == ConnectionPhase::Handshake || connection.stuck_since().is_some_and(is_overdue)
+        {
+            self.replace(id);
+        } else {
+            self.plan_to_give_up(id);
+        }
+    }
+
+    /// Closes a connection. The newest message in each direction is sent again on the next one.
+    fn replace(&mut self, stuck: ConnectionId) {
+        let id = self.tcp_connections.renew(stuck, ConnectionPhase::Closed);
+        for direction in Direction::BOTH {
+            let stream = self.tcp_connections.get(id).stream(direction);
+            let mut messages = stream.reset();
+            stream.segments.extend(messages.pop().map(|newest| Segment::new(Some(newest), self.now)));
+            self.discard(id, &messages);
+        }
+        let ([client, server], _) = self.ends_of(id, Direction::ToServer);
+        self.continue_at(self.now + self.reconnect_delay(client, server), id, TcpEvent::Connect);
+    }
+
+    /// How long a client waits now before it connects again.
+    pub(in crate::engine::simulation) fn reconnect_delay(
+        &self,
+        client: NodeIndex,
+        server: NodeIndex,
+    ) -> Span {
+        let MinMax { min, max } = self.run.network.connections.reconnect_delay;
+        let source = self.run.random_streams.of(RandomPurpose::Reconnect);
+        min + (max - min)
+            .fraction(source.at(self.link(client, server).stream_id(), self.now.nanos()).fraction())
+    }
+
+    pub(super) fn discard_all(&mut self, id: ConnectionId) {
+        for direction in Direction::BOTH {
+            let messages = self.tcp_connections.get(id).stream(direction).reset();
+            self.discard(id, &messages);
+        }
+    }
+
+    fn discard(&mut self, id: ConnectionId, messages: &[TcpMessage<T::Message>]) {
+        let channel = self.tcp_connections.get(id).key.channel;
+        for TcpMessage { in_flight, .. } in messages {
+            self.log_message(channel, in_flight, MessageStep::ConnectionClosed);
+            self.lose_message(in_flight);
+        }
+    }
+}
