@@ -131,11 +131,12 @@ def false_positives(scenario, changes=None):
     return hbsim.run(scenario, changes).value("false_positives_per_node_day")
 
 independent = false_positives("bursts", {"network": {"loss": 0.0323}})
+outages = {"network.loss": 0, "faults": [{"kind": "partition", "isolate": "each", "mtbf": "5m", "for": "2.1s"}]}
 rates = pd.DataFrame([
     ("a timeout of three intervals tolerates two losses", false_positives("ties", {"detector.timeout": "3.1s"}), false_positives("ties")),
     ("the average loss is all that matters", independent, false_positives("bursts")),
     ("median and p99 of the latency are all that matters", false_positives("heavy-tail", {"network.latency": {"kind": "log-normal", "median": "50ms", "p99": "200ms"}}), false_positives("heavy-tail")),
-    ("TCP is better, since it loses nothing (initial RTO 1 s)", false_positives("tcp", {"faults": [], "network.transport": "udp"}), false_positives("tcp", {"faults": [], "network.rto": "1s"})),
+    ("TCP is better, since it loses nothing (outages of 2.1 s)", false_positives("tcp", outages | {"network.transport": "udp"}), false_positives("tcp", outages)),
     ("phi = 8: one false positive in 100 million heartbeats", 86_400e-8, false_positives("phi-learns")),
 ], columns=["claim", "if it were true", "simulated"])
 rates["factor"] = rates["simulated"] / rates["if it were true"]
@@ -153,15 +154,15 @@ titled(stems + points + labels, "False positives are underestimated most", "Simu
 expect(rates.factor[0], about=5.5, within=0.5)
 expect(rates.factor[1], about=150, within=40)
 expect(rates.factor[2], about=22, within=8)
-expect(rates.factor[3], about=10, within=3)
+expect(rates.factor[3], about=4.3, within=0.7)
 expect(rates.factor[4], between=(1e6, 3e6))
 
 # %% [markdown]
 # - With a timeout of exactly three intervals, jitter causes 5.5 times as many false positives (notebook 2).
 # - Bursts cause about 150 times as many as independent losses (notebook 2).
 # - With the same median and 99th percentile, the heavier tail causes about 22 times as many.
-# - With TCP, a lost packet delays all later ones. With an initial RTO of 1 s there are ten times as many false
-#   positives as with UDP; with 200 ms there are fewer.
+# - TCP hides single losses, but doubles its wait during an outage. With outages of 2.1 s and a timeout of 3.5 s, there
+#   are four times as many false positives as with UDP.
 # - Phi is a probability only if the gaps follow the assumed distribution (notebook 4).
 #
 # ## Real systems

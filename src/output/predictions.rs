@@ -194,6 +194,7 @@ const COLUMNS: [&str; 14] = [
 const LEGEND: &str = "\
 These values are predicted, not simulated, for the faults in each scenario.
 Best and worst are limits of the detection time. ≥ and ≤ mark bounds, – means unknown.
+With a leader, it ends when the first follower notices the crash. The election follows.
 hbsim explain NAME shows the formulas, hbsim run NAME simulates the system.
 ";
 

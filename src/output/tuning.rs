@@ -22,6 +22,9 @@ const NEGLIGIBLE: f64 = 0.001;
 pub(crate) fn tuning_report(tuning: &Tuning) -> Report {
     let Tuning { chosen, scenario, goals, .. } = tuning;
     let mut overview = Vec::new();
+    if !scenario.evidence.is_empty() && scenario.parameters.is_empty() {
+        overview.push(Block::Paragraph("The real system has no settings for these values.".to_owned()));
+    }
     let lines = lines_to_paste(chosen);
     if chosen.meets(goals) && !lines.is_empty() {
         overview.push(Block::Code(lines.join("\n")));

@@ -78,6 +78,7 @@ impl RunCost {
         } else {
             fixed_links
         };
+        let handshake_events = if scenario.has_handshakes() { 2.0 * cost.watches } else { 0.0 };
         let queued_events = members * (cost.timers + in_flight) + fault_changes;
         let seconds = if simulation.by_second { scenario.duration.seconds() } else { 0.0 };
         let detector_cost = DetectorCost::of(simulation);
@@ -94,7 +95,7 @@ impl RunCost {
             + detector_cost.memory_bytes;
         RunCost {
             messages: heartbeat_messages * copies.sent,
-            events: heartbeats * (cost.events + cost.messages * (copies.arriving - 1.0))
+            events: heartbeats * (cost.events + handshake_events + cost.messages * (copies.arriving - 1.0))
                 + detector_cost.deadline_checks
                 + fault_changes,
             fast_path_saving: fast_path_saving(scenario, cost.messages),

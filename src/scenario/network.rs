@@ -128,7 +128,7 @@ impl NetworkConfig {
                 table.report(
                     key,
                     format!("`{key}` has no effect with {setting}"),
-                    format!("write {instead}, or delete {key}"),
+                    format!("write {instead}, or delete {key}; --set 'network={{}}' deletes all keys"),
                 );
             }
         };

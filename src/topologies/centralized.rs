@@ -282,8 +282,12 @@ impl Centralized {
                 self.on_heartbeat(monitor_state, context, (from, sent), number);
             }
             (Some(RoleState::Monitor(monitor_state)), Message::Monitor(message)) => {
-                let change =
-                    self.monitors.on_monitor_message(&mut monitor_state.group, context, from, message);
+                let change = self.monitors.on_monitor_message(
+                    &mut monitor_state.group,
+                    context,
+                    (from, sent),
+                    message,
+                );
                 self.announce_role(&mut monitor_state.no_heartbeat_since_takeover, context, change);
             }
             // From a monitor that members watch.

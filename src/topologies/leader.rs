@@ -148,6 +148,17 @@ impl Leader {
                 format!("write election_timeout = [\"{min}\", \"{max}\"]"),
             );
         }
+        if self.tick.is_some_and(|tick| tick > min) {
+            table.report(
+                "tick",
+                "a tick is longer than the election timeout",
+                format!("write at most \"{min}\""),
+            );
+        }
+        if self.election_delay >= min {
+            let reason = "with this election_delay, an election can time out before the votes are requested";
+            table.report("election_delay", reason, format!("write less than \"{min}\""));
+        }
         if self.candidate == CandidateRule::Highest && !self.pre_vote {
             let reason = "without pre-votes, a node cannot know which others have no leader";
             table.report("candidate", reason, "write pre_vote = true, or remove candidate");

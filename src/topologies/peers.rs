@@ -315,7 +315,7 @@ impl Topology for Peers {
                 }
             }
             Message::Vote(vote) => {
-                self.quorum.count_expiring_vote(&mut state.quorum_state, context, from, vote);
+                self.quorum.count_expiring_vote(&mut state.quorum_state, context, (from, sent), vote);
                 self.quorum.schedule_refresh(&mut state.quorum_state, context, Timer::RefreshVotes);
             }
         }

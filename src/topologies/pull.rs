@@ -290,7 +290,8 @@ impl Topology for Pull {
             }
             (Message::Monitor(message), Some(prober)) => {
                 let Some(group) = &mut prober.group else { return };
-                if let Some(change) = self.monitors.on_monitor_message(group, context, from, message) {
+                if let Some(change) = self.monitors.on_monitor_message(group, context, (from, sent), message)
+                {
                     self.start_probing_members(prober, context, change);
                 }
             }

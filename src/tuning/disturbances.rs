@@ -2,6 +2,7 @@
 
 use super::goals::Bounds;
 use crate::engine::network::Transport;
+use crate::engine::network::tcp::ConnectionPolicy;
 use crate::engine::traits::Latency;
 use crate::faults::replay::{Replay, ReplayEvent};
 use crate::faults::{FaultConfig, StartTimes};
@@ -28,7 +29,7 @@ pub(super) struct Disturbances {
     /// Whether `loss` is only a precaution, because a log has no single loss.
     pub is_loss_assumed: bool,
     /// The first retransmission timeout, if messages are sent over TCP.
-    pub retransmission: Option<f64>,
+    pub retransmission: Option<(Span, ConnectionPolicy)>,
     pub latency: Latencies,
     pub sources: Vec<Source>,
     pub lossy_periods: Vec<LossyPeriod>,
@@ -112,7 +113,9 @@ impl Disturbances {
             retransmission: match lossiest.transport() {
                 Transport::Udp => None,
                 // With a connection for each heartbeat, none waits for another.
-                Transport::Tcp { rto } => (!network.connections().is_per_request).then(|| rto.seconds()),
+                Transport::Tcp { rto } => {
+                    (!network.connections().is_per_request).then(|| (rto, network.connections()))
+                }
             },
             latency: Latencies::of(
                 &worst(|delivery| delivery.latency.quantile(0.999)).latency,

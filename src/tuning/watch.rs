@@ -19,6 +19,8 @@ use crate::units::time::Span;
 const TIMER_ERROR: f64 = 0.01;
 /// If more heartbeats are due before the deadline, only every second or third counts. That is faster and on the safe side.
 const MAX_HEARTBEATS: f64 = 128.0;
+/// Later attempts of TCP do not count. That is faster and on the safe side, too.
+const MAX_STALL: f64 = 3600.0;
 
 /// How an observer watches a node.
 #[derive(Clone, Copy, Debug)]
@@ -162,7 +164,7 @@ impl Watch {
             let silence = TimeToDeadline::new(watch, network, sources);
             silence.all_heartbeats_fail(loss)
                 + silence.pause_ends_in_outage()
-                + ByRarity::of(silence.retransmissions_fail(loss))
+                + silence.retransmissions_fail(loss)
         })
     }
 }
@@ -174,12 +176,17 @@ struct TimeToDeadline<'a> {
     sources: &'a [&'a Source],
     /// The time from the last heartbeat that is due to the deadline.
     rest: f64,
+    /// When TCP tries to deliver the first heartbeat, measured from its sending. Empty without a lasting connection.
+    attempts: Vec<Span>,
 }
 
 impl<'a> TimeToDeadline<'a> {
     fn new(watch: &'a Watch, network: &'a Disturbances, sources: &'a [&'a Source]) -> TimeToDeadline<'a> {
         let last = watch.gap + (watch.heartbeats() - 1) as f64 * watch.retry_gap;
-        TimeToDeadline { watch, network, sources, rest: watch.deadline() - last }
+        let end = Span::from_seconds((watch.deadline() - watch.gap).min(MAX_STALL));
+        let attempts =
+            network.retransmission.map_or(Vec::new(), |(rto, policy)| policy.attempts_until(rto, end));
+        TimeToDeadline { watch, network, sources, rest: watch.deadline() - last, attempts }
     }
 
     /// The time from the first to the last of this many heartbeats.
@@ -191,13 +198,14 @@ impl<'a> TimeToDeadline<'a> {
     fn outage(&self, span: f64) -> ByRarity {
         let reply = self.watch.probe_timeout.map_or(0.0, |timeout| timeout.min(self.rest));
         let travel = self.watch.trips * self.network.latency.usual();
-        let covers = |source: &&Source| match (source.is_pause, self.network.retransmission) {
+        let covers = |source: &&Source| match (source.is_pause, self.attempts.last()) {
             (true, _) if self.watch.catches_up => ByRarity::default(),
             (true, _) => ByRarity::of_covering(source, (span + reply - travel).max(0.0)),
             (false, None) => ByRarity::of_covering(source, span - travel),
-            // TCP doubles its wait after each attempt, so it resumes after up to twice the length of the outage.
-            (false, Some(first)) => {
-                ByRarity::of_covering(source, (span + reply - first) / 2.0 - travel) * 2.0
+            // With TCP, an outage only has to last until the last attempt before the deadline.
+            (false, Some(last)) => {
+                let saved = (self.span_of(self.watch.heartbeats()) - last.seconds()).max(0.0);
+                ByRarity::of_covering(source, (span - saved).max(span / 2.0) - travel)
             }
         };
         self.sources.iter().map(covers).sum()
@@ -288,11 +296,19 @@ impl<'a> TimeToDeadline<'a> {
         self.pauses().map(of_source).sum()
     }
 
-    /// The probability that TCP loses one heartbeat again and again. All later ones wait for it.
-    fn retransmissions_fail(&self, loss: f64) -> f64 {
-        self.network.retransmission.map_or(0.0, |first| {
-            let attempts = 1.0 + libm::log2(1.0 + (self.watch.deadline() - self.watch.gap) / first).floor();
-            self.watch.trips * libm::pow(loss, attempts)
+    /// The probability that the last attempts of TCP or their acknowledgements are lost. An outage may cover the first ones.
+    fn retransmissions_fail(&self, loss: f64) -> ByRarity {
+        let Some((_, earlier)) = self.attempts.split_last() else { return ByRarity::default() };
+        let (fails, gap) = ((2.0 * loss).min(1.0), self.watch.gap);
+        let covering = |span: f64| -> ByRarity {
+            self.sources
+                .iter()
+                .filter(|source| !source.is_pause)
+                .map(|source| ByRarity::of_covering(source, span))
+                .sum()
+        };
+        earlier.iter().fold(ByRarity::of(self.watch.trips * fails), |so_far, attempt| {
+            (so_far + covering(attempt.seconds()).minus(covering(attempt.seconds() + gap))) * fails
         })
     }
 }

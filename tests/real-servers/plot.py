@@ -24,5 +24,5 @@ for axes, formatter in ((times, StrMethodFormatter("{x:g} s")), (shares, Percent
     axes.set(xlabel="real server", ylabel="hbsim")
     axes.xaxis.set_major_formatter(formatter)
     axes.yaxis.set_major_formatter(formatter)
-    axes.legend(loc="upper left")
+    axes.legend(loc="lower right")
 figure.savefig(HERE.parents[1] / "docs/pictures/real-servers.png", dpi=120, metadata={"Software": None})

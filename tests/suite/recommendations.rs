@@ -53,6 +53,8 @@ fn calculated_false_positives_are_close_to_simulated_ones_and_never_lower() {
         ("haproxy network={}", 0.02, outages("10m", "7s"), 2.0, 1.3),
         // The calculation knows no retransmission within a check. Here it is only an upper limit.
         ("haproxy", 0.02, outages("10m", "7s"), 2.0, f64::INFINITY),
+        ("kubernetes-node", 0.0, outages("1h", "27s") + &outages("2h", "60s"), 10.0, 1.5),
+        ("etcd-lease", 0.15, String::new(), 2.0, 10.0),
         ("kubernetes-liveness", 0.0, pauses("everybody", "1h", "25s"), 10.0, 1.2),
         ("elasticsearch", 0.0, outages("1h", "28s"), 1.0, 3.0),
         ("redis-sentinel", 0.0, outages("1h", "40s"), 1.0, 1.2),

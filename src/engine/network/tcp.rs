@@ -39,6 +39,27 @@ impl ConnectionPolicy {
         connect_timeout: Span::from_secs(131),
         on_disconnect: DisconnectPolicy::Ignore,
     };
+
+    /// When a message is sent, or a connection for it is tried, if nothing arrives until `end`. The first time is zero.
+    pub(crate) fn attempts_until(&self, rto: Span, end: Span) -> Vec<Span> {
+        let (mut attempts, mut time, mut closes_at) = (Vec::new(), Span::ZERO, self.reconnect_after);
+        let (mut retransmissions, mut is_handshake) = (0, false);
+        while time <= end {
+            attempts.push(time);
+            time = time
+                + if is_handshake {
+                    handshake_timeout(retransmissions)
+                } else {
+                    retransmission_timeout(rto, retransmissions)
+                };
+            retransmissions = retransmissions.saturating_add(1);
+            if time >= closes_at {
+                time = closes_at + self.reconnect_delay.max;
+                (closes_at, retransmissions, is_handshake) = (time + self.connect_timeout, 0, true);
+            }
+        }
+        attempts
+    }
 }
 
 /// What an observer does when the connection to a node is closed.
@@ -99,6 +120,7 @@ impl Direction {
     pub(crate) const BOTH: [Direction; 2] = [Direction::ToServer, Direction::ToClient];
 
     /// Turns client and server into sender and receiver, or back.
+    #[inline]
     pub(crate) fn order<N>(self, [one, other]: [N; 2]) -> [N; 2] {
         if self == Direction::ToServer { [one, other] } else { [other, one] }
     }
@@ -125,6 +147,7 @@ pub(crate) struct Connection<M> {
 }
 
 impl<M> Connection<M> {
+    #[inline]
     pub(crate) fn stream(&mut self, direction: Direction) -> &mut Stream<M> {
         &mut self.streams[direction as usize]
     }
@@ -193,6 +216,7 @@ impl<M> Segment<M> {
     }
 
     /// Whether the sender must send it, for the first time or again.
+    #[inline]
     pub(crate) fn is_waiting(&self) -> bool {
         matches!(self.state, SegmentState::Unsent | SegmentState::Lost)
     }
@@ -209,6 +233,20 @@ impl<M: Copy> Stream<M> {
     /// Whether a new message may be sent at once.
     pub(crate) fn has_room(&self) -> bool {
         self.stall.is_none_or(|stall| stall.failures < SMALLEST_WINDOW)
+    }
+
+    /// Adds a message. Returns true if it joins a packet that is sent at this very moment, as in one write to a socket.
+    #[inline]
+    pub(crate) fn push(&mut self, message: M, now: Time) -> bool {
+        let mut segment = Segment::new(Some(message), now);
+        if let Some(last @ Segment { message: Some(_), state: SegmentState::InTransit(_), .. }) =
+            self.segments.back()
+            && last.since == now
+        {
+            (segment.state, segment.attempts) = (last.state, 1);
+        }
+        self.segments.push_back(segment);
+        !segment.is_waiting()
     }
 
     /// Puts the chosen segments into one packet, because heartbeats are small. Returns its number, and the first segment
@@ -229,6 +267,7 @@ impl<M: Copy> Stream<M> {
     }
 
     /// Takes the next segment if it has arrived.
+    #[inline]
     pub(crate) fn next_in_order(&mut self) -> Option<Segment<M>> {
         let has_arrived = self.segments.front()?.state == SegmentState::Arrived;
         if has_arrived { self.segments.pop_front() } else { None }
@@ -285,10 +324,12 @@ impl<M> TcpConnections<M> {
         ConnectionId { slot, epoch: connection.epoch }
     }
 
+    #[inline]
     pub(crate) fn exists(&self, id: ConnectionId) -> bool {
         self.slots[id.slot as usize].epoch == id.epoch
     }
 
+    #[inline]
     pub(crate) fn get(&mut self, id: ConnectionId) -> &mut Connection<M> {
         debug_assert!(self.exists(id));
         &mut self.slots[id.slot as usize]

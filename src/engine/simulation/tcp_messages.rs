@@ -56,8 +56,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     pub(super) fn send_by_tcp(&mut self, channel: u8, in_flight: InFlight<T::Message>, position: u32) {
         let role = self.topology.message_role(&in_flight.message);
         let direction = if role == MessageRole::Reply { Direction::ToClient } else { Direction::ToServer };
-        let ends = direction.order([in_flight.from, in_flight.to]);
-        let ends = ends.map(|node| (node, self.node_states[node.as_usize()].generation()));
+        let process = |node: NodeIndex| (node, self.node_states[node.as_usize()].generation());
+        let ends = direction.order([process(in_flight.from), process(in_flight.to)]);
         let mut id = self.tcp_connections.find(ConnectionKey {
             ends,
             channel,
@@ -68,7 +68,9 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         }
         let connection = self.tcp_connections.get(id);
         let (is_open, stream) = (connection.phase == ConnectionPhase::Open, connection.stream(direction));
-        stream.segments.push_back(Segment::new(Some(TcpMessage { position, in_flight }), self.now));
+        if stream.push(TcpMessage { position, in_flight }, self.now) {
+            return;
+        }
         if is_open && stream.has_room() {
             self.transmit(id, direction, Occasion::NewMessage);
         } else if let Some(Stall { reason, .. }) = stream.stall {
@@ -78,8 +80,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// The sender and the receiver.
     fn ends_of(&mut self, id: ConnectionId, direction: Direction) -> ([NodeIndex; 2], [NodeId; 2]) {
-        let indices = direction.order(self.tcp_connections.get(id).key.ends).map(|(node, _)| node);
-        (indices, indices.map(|node| self.node_order.node_at(node)))
+        let [(from, _), (to, _)] = direction.order(self.tcp_connections.get(id).key.ends);
+        ([from, to], [self.node_order.node_at(from), self.node_order.node_at(to)])
     }
 
     /// Whether a process has crashed since the connection was opened.

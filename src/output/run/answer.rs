@@ -93,8 +93,11 @@ impl RunReport<'_> {
         let crashes = counted(detected + undetected, "crash");
         let longest = self.value(Metric::DetectedMax)?;
         let (mean, max) = (short_duration(self.value(Metric::DetectedMean)?), short_duration(longest));
-        // The longest time that was seen is a limit only if theory confirms it.
-        let limit = Prediction::of(self.scenario).latest.number();
+        // The longest time that was seen is a limit only if theory confirms it. It has none for an election.
+        let limit = Prediction::of(self.scenario)
+            .latest
+            .number()
+            .filter(|_| !self.scenario.topology_properties().elects_leader);
         let limit = limit.filter(|limit| (longest..=1.05 * longest).contains(limit));
         Some(match (detected, undetected, limit) {
             (1.0, 0.0, _) => format!("The only crash is detected after {mean}."),

@@ -288,12 +288,12 @@ impl Monitors {
         &self,
         group: &mut MonitorGroupState,
         context: &mut impl Context<T>,
-        from: NodeId,
+        (from, sent): (NodeId, Time),
         message: MonitorMessage,
     ) -> Option<RoleChange> {
         match (message, &self.failover, &mut group.failover_state) {
             (MonitorMessage::Vote(vote), ..) => {
-                self.quorum.count_expiring_vote(&mut group.quorum_state, context, from, vote);
+                self.quorum.count_expiring_vote(&mut group.quorum_state, context, (from, sent), vote);
                 self.quorum.schedule_refresh(&mut group.quorum_state, context, T::MONITOR_TIMER);
             }
             (MonitorMessage::ActiveMonitor(active_node), Some(failover), Some(failover_state)) => {

@@ -44,12 +44,16 @@ pub(in crate::topologies) struct QuorumState {
     subjects: BTreeMap<NodeId, usize>,
     /// The nodes that this observer has declared dead for the cluster.
     declared_dead: BTreeSet<NodeId>,
+    /// When each voter has last withdrawn its vote about each node.
+    withdrawn: BTreeMap<[NodeId; 2], Time>,
     /// Whether a timer for [`Quorum::refresh_votes`] is set.
     refresh_scheduled: bool,
 }
 
 /// How long a vote counts. Two repetitions can be lost.
 const VOTE_LIFETIME_INTERVALS: u64 = 3;
+/// How long a withdrawal is remembered.
+const WITHDRAWAL_LIFETIME_INTERVALS: u64 = 60;
 
 impl Quorum {
     /// A quorum of `size`. Votes are repeated every heartbeat interval.
@@ -94,13 +98,13 @@ impl Quorum {
         self.record_vote(quorum_state, context, (voter, Some(Time::NEVER)), vote);
     }
 
-    /// Counts a vote that the voter will repeat.
+    /// Counts a vote that the voter will repeat. A late copy of a vote that was withdrawn does not count.
     #[inline]
     pub(in crate::topologies) fn count_expiring_vote<T: Topology>(
         self,
         quorum_state: &mut QuorumState,
         context: &mut impl Context<T>,
-        voter: NodeId,
+        (voter, sent): (NodeId, Time),
         vote: Vote,
     ) {
         let expires = context.now() + self.repeat_interval.times(VOTE_LIFETIME_INTERVALS);
@@ -112,7 +116,13 @@ impl Quorum {
             && let Ok(position) = position_of(votes, voter)
         {
             votes[position].1 = expires;
-        } else {
+        } else if !vote.dead
+            || quorum_state.withdrawn.get(&[voter, vote.subject]).is_none_or(|withdrawn| sent > *withdrawn)
+        {
+            if !vote.dead {
+                let withdrawn = quorum_state.withdrawn.entry([voter, vote.subject]).or_insert(sent);
+                *withdrawn = sent.max(*withdrawn);
+            }
             self.record_vote(quorum_state, context, (voter, Some(expires)), vote);
         }
     }
@@ -126,6 +136,9 @@ impl Quorum {
     ) -> Vec<Vote> {
         quorum_state.refresh_scheduled = false;
         let (me, now) = (context.me(), context.now());
+        quorum_state
+            .withdrawn
+            .retain(|_, sent| now - *sent < self.repeat_interval.times(WITHDRAWAL_LIFETIME_INTERVALS));
         let (mut own, mut expired) = (Vec::with_capacity(quorum_state.subjects.len()), Vec::new());
         for (&subject, &index) in &quorum_state.subjects {
             for &(voter, expires) in &quorum_state.votes[index] {

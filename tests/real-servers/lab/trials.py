@@ -95,7 +95,7 @@ class Recorder:
             if now() > due + 0.01:
                 self.stalls.append((now(), now() - due))
 
-    def add(self, preset: str, start: float, sample: dict[str, object]) -> None:
+    def add(self, preset: str, start: float, sample: dict[str, str | float | None]) -> None:
         stall = max((length for time, length in self.stalls if time >= start), default=0)
         with (self.folder / f"{preset}.csv").open("a") as file:
             writer = csv.DictWriter(file, COLUMNS, lineterminator="\n")

@@ -24,8 +24,8 @@ fn a_recommendation_has_settings_to_paste_and_limits_that_meet_the_goals() {
     let result = result("kafka-consumer --detect 45s --false-positives 1/month");
     assert_eq!(result["conditions"], "in a cloud zone");
     let recommendation = &result["recommendation"];
-    assert_eq!([&recommendation["interval"], &recommendation["timeout"]], ["14s", "44s"]);
-    assert!(recommendation["settings"].to_string().contains("session.timeout.ms=44000"));
+    assert_eq!([&recommendation["interval"], &recommendation["timeout"]], ["17s", "45s"]);
+    assert!(recommendation["settings"].to_string().contains("session.timeout.ms=45000"));
     for (goal, text, limit) in [("detection", "p99 < 45s", 45.0), ("false_positives", "< 1/month", 1.0)] {
         let [low, value, high] = ["low", "value", "high"].map(|key| recommendation[goal][key].as_f64());
         assert!([Some(0.0), low, value, high, Some(limit)].is_sorted(), "{recommendation}");
