@@ -174,13 +174,13 @@ systems = hbsim.systems().dropna(subset=["detection_s_best", "detection_s_worst"
 systems = systems[systems.detection_s_best > 0].sort_values("detection_s_mean")
 base = alt.Chart(systems)
 names = alt.Y("scenario:N", sort=None, title=None, axis=alt.Axis(labelLimit=220))
-ranges = base.mark_rule(color=SIMULATED, strokeWidth=7, opacity=0.45).encode(names, alt.X("detection_s_best:Q", title="detection time (s)", scale=alt.Scale(type="log", domain=[0.09, 1200], nice=False, clamp=True), axis=alt.Axis(format="~g", tickCount=5)), alt.X2("detection_s_worst:Q"))
+ranges = base.mark_rule(color=SIMULATED, strokeWidth=7, opacity=0.45).encode(names, alt.X("detection_s_best:Q", title="detection time (s)", scale=alt.Scale(type="log", domain=[0.4, 1200], nice=False, clamp=True), axis=alt.Axis(format="~g", tickCount=5)), alt.X2("detection_s_worst:Q"))
 means = base.mark_point(color=SIMULATED, size=60).encode(names, x="detection_s_mean:Q")
 timeouts = base.mark_tick(color=HIGHLIGHT, thickness=2.5, size=13).encode(names, x="silence_s_max:Q")
-titled(ranges + means + timeouts, "Detection takes from 0.2 s to 15 minutes", "Bars: minimum to maximum. Points: mean. Red: the timeout, which is rarely the mean", height=15 * len(systems), width=430)
+titled(ranges + means + timeouts, "Detection takes from 0.8 s to 15 minutes", "Bars: minimum to maximum. Points: mean. Red: the timeout, which is rarely the mean", height=15 * len(systems), width=430)
 
 # %%
-expect(systems.detection_s_mean.min(), about=1 / 6, within=0.02)
+expect(systems.detection_s_mean.min(), about=0.77, within=0.02)
 expect(systems.detection_s_mean.max() / 60, between=(12, 15))
 
 # %% [markdown]

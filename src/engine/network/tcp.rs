@@ -46,12 +46,11 @@ impl ConnectionPolicy {
         let (mut retransmissions, mut is_handshake) = (0, false);
         while time <= end {
             attempts.push(time);
-            time = time
-                + if is_handshake {
-                    handshake_timeout(retransmissions)
-                } else {
-                    retransmission_timeout(rto, retransmissions)
-                };
+            time += if is_handshake {
+                handshake_timeout(retransmissions)
+            } else {
+                retransmission_timeout(rto, retransmissions)
+            };
             retransmissions = retransmissions.saturating_add(1);
             if time >= closes_at {
                 time = closes_at + self.reconnect_delay.max;
