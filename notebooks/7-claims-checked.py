@@ -161,7 +161,7 @@ expect(rates.factor[4], between=(1e6, 3e6))
 # - With a timeout of exactly three intervals, jitter causes 5.5 times as many false positives (notebook 2).
 # - Bursts cause about 150 times as many as independent losses (notebook 2).
 # - With the same median and 99th percentile, the heavier tail causes about 22 times as many.
-# - TCP hides single losses, but doubles its wait during an outage. With outages of 2.1 s and a timeout of 3.5 s, there
+# - TCP hides single losses, but doubles its wait during an outage. With outages of 2.1 s, there
 #   are four times as many false positives as with UDP.
 # - Phi is a probability only if the gaps follow the assumed distribution (notebook 4).
 #

@@ -305,6 +305,23 @@ fn load_balancers_and_networks() {
     compare("networks", NETWORKS);
 }
 
+/// After a split vote, a second election timeout of at least 10 s must pass.
+#[test]
+fn slow_votes_can_be_split_unless_the_highest_node_is_the_only_candidate() {
+    let rows: [(_, &[_], _); 5] = [
+        ("mongodb", &["cluster.nodes=3", "network.latency={kind='constant',value='25ms'}"], true),
+        ("mongodb", &["cluster.nodes=3", "topology.pre_vote=false", "topology.election_delay=0s"], false),
+        ("mongodb", &["cluster.nodes=3", "topology.pre_vote=false", "topology.election_delay=50ms"], true),
+        ("zookeeper-quorum", &["conditions=rack"], false),
+        ("zookeeper-quorum", &["conditions=rack", "topology.candidate=first"], true),
+    ];
+    for (name, settings, has_split_votes) in rows {
+        let crashes = simulate(&scenario(&(name, settings, 10, Cluster, Mean(0.0)))).concat();
+        let is_slow = |crash| detection_time(crash, Cluster).is_none_or(|time| time > 15.0);
+        assert_eq!(crashes.iter().any(is_slow), has_split_votes, "{name} {settings:?}");
+    }
+}
+
 #[test]
 fn every_preset_is_compared() {
     let compared = [PLATFORMS, GOSSIP, LARGE_GOSSIP, COORDINATION, STORES, NETWORKS].concat();

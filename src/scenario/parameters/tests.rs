@@ -67,6 +67,26 @@ fn what_the_system_refuses_is_an_error() {
 }
 
 #[test]
+fn mechanisms_that_cannot_work_in_a_system_are_errors() {
+    for (system, sets, error) in [
+        ("vrrp", "network.reconnect_after=1s", "has no effect with transport"),
+        ("vrrp", "topology.expiry_is_final=true", "cannot refuse a heartbeat"),
+        ("haproxy", "network.connect_timeout=1s", "has no effect with connection"),
+        ("cassandra", "network.connection=per-request", "only use lasting connections"),
+        ("elasticsearch", "network.on_disconnect=probe", "fixed-rate"),
+        ("elasticsearch", "topology.replaced_after=5s", "cannot be combined"),
+        ("etcd-raft", "network.connect_timeout=1ns", "nothing but connect"),
+        ("etcd-raft", "network.reconnect_delay=['2s','1s']", "the shorter one first"),
+        ("etcd-raft", "topology.tick=1h", "longer than the election timeout"),
+        ("etcd-raft", "topology.election_delay=5s", "before the votes are requested"),
+        ("zookeeper-quorum", "topology.pre_vote=false", "without pre-votes"),
+    ] {
+        let text = read(system, sets).expect_err(sets);
+        assert!(text.contains(error), "{text}");
+    }
+}
+
+#[test]
 fn traps_and_lines_to_paste_do_not_depend_on_how_a_value_was_set() {
     for sets in ["node-monitor-grace-period=30s", "detector.timeout=30s"] {
         let scenario = read("kubernetes-node", sets).expect(sets);
