@@ -45,7 +45,8 @@ pub(crate) fn tuning_report(tuning: &Tuning) -> Report {
             "Scenario {} with {}, {}.{}",
             scenario.name,
             counted(scenario.cluster().members.into(), "node"),
-            scenario.conditions_text(), super::setup::evidence_text(scenario)
+            scenario.conditions_text(),
+            super::setup::evidence_text(scenario)
         ),
         overview,
         details: vec![Section::new(

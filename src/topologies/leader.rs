@@ -123,7 +123,7 @@ pub(crate) enum Timer {
     ElectionTimeout,
     /// A leader must check whether a majority still replies.
     CheckQuorum,
-    /// The election delay is over that began in this term.
+    /// The election delay of this term has passed.
     ElectionDelay(u32),
 }
 
@@ -309,7 +309,7 @@ impl Topology for Leader {
     }
 
     fn on_resumed(&self, state: &mut MemberState, context: &mut impl Context<Self>, pause: Span) {
-        // One tick waits for the process. All others are lost.
+        // Of the ticks that were due during the pause, only one is counted.
         let Some(tick) = self.tick.filter(|tick| pause > *tick) else { return };
         state.postpone_timeouts(pause - tick);
         if self.check_quorum && state.role == ElectionRole::Leader {

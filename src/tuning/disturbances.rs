@@ -28,7 +28,7 @@ pub(super) struct Disturbances {
     pub loss_in_burst: f64,
     /// Whether `loss` is only a precaution, because a log has no single loss.
     pub is_loss_assumed: bool,
-    /// The first retransmission timeout, if messages are sent over TCP.
+    /// The first retransmission timeout and the rules for reconnecting, if messages use a lasting TCP connection.
     pub retransmission: Option<(Span, ConnectionPolicy)>,
     pub latency: Latencies,
     pub sources: Vec<Source>,

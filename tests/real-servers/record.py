@@ -24,7 +24,7 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, epilog="Debian starts the services that it installs.")
     parser.add_argument("system", choices=sorted(path.stem for path in HERE.glob("systems/[a-z]*.py")))
     parser.add_argument("--minutes", type=float, default=15, help="no trial starts after this time (default: 15)")
-    parser.add_argument("--only", default="", help="a pattern for preset, setting and fault, such as 'tuned hole'")
+    parser.add_argument("--only", default="", help="a pattern for preset, setting and fault, such as 'tuned outage'")
     parser.add_argument(
         "--out", type=Path, default=HERE / "samples", help="where samples are added (default: the stored ones)"
     )

@@ -91,8 +91,8 @@ impl Experiment<'_> {
         };
         match kind {
             "kill" => format!("kind='crash', nodes='{nodes}', connections='refused'"),
-            "hole" if *length_s == 0.0 => format!("kind='crash', nodes='{nodes}'"),
-            "hole" => format!("kind='partition', isolate='{nodes}', for='{length_s}s'"),
+            "outage" if *length_s == 0.0 => format!("kind='crash', nodes='{nodes}'"),
+            "outage" => format!("kind='partition', isolate='{nodes}', for='{length_s}s'"),
             "pause" => format!("kind='pause', nodes='{nodes}', for='{length_s}s'"),
             loss => format!(
                 "kind='degrade', nodes='{nodes}', loss=0.{}, for='{length_s}s'",

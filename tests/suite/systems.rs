@@ -323,6 +323,17 @@ fn slow_votes_can_be_split_unless_the_highest_node_is_the_only_candidate() {
 }
 
 #[test]
+fn a_crashed_follower_is_declared_dead_only_if_the_leader_evicts_followers() {
+    const CRASH: &str = "faults=[{kind='crash',nodes='n0',at='30s'}]";
+    let declared = |settings| {
+        let crashes = simulate(&scenario(&("etcd-raft", settings, 20, Cluster, Mean(0.0)))).concat();
+        crashes.iter().filter(|crash| crash.declared.is_some()).count()
+    };
+    assert_eq!(declared(&[CRASH, "topology.evict_followers=true"]), 20);
+    assert!(declared(&[CRASH]) < 10, "n0 is the leader in only about a fifth of the runs");
+}
+
+#[test]
 fn every_preset_is_compared() {
     let compared = [PLATFORMS, GOSSIP, LARGE_GOSSIP, COORDINATION, STORES, NETWORKS].concat();
     for file in fs::read_dir(project().join("scenarios/systems")).expect("there are presets") {

@@ -87,6 +87,15 @@ fn mechanisms_that_cannot_work_in_a_system_are_errors() {
 }
 
 #[test]
+fn a_needed_line_is_printed_below_its_own_place() {
+    let scenario = read("zookeeper-session", "sessionTimeout=58s").expect("it is valid");
+    assert_eq!(
+        scenario.lines_to_paste()[1..],
+        ["sessionTimeout=58000", "# zoo.cfg", "maxSessionTimeout=58000"]
+    );
+}
+
+#[test]
 fn traps_and_lines_to_paste_do_not_depend_on_how_a_value_was_set() {
     for sets in ["node-monitor-grace-period=30s", "detector.timeout=30s"] {
         let scenario = read("kubernetes-node", sets).expect(sets);

@@ -226,11 +226,11 @@ impl Leader {
     /// Whether it is the leader, or has recently received a message of its leader.
     fn has_live_leader(&self, state: &MemberState, context: &impl Context<Self>) -> bool {
         state.role == ElectionRole::Leader
-            || state.leader.is_some() && context.now() <= self.loyal_until(state)
+            || state.leader.is_some() && context.now() <= self.leader_lease_end(state)
     }
 
     /// Until when a follower refuses to vote against its leader. That is about the minimum election timeout.
-    fn loyal_until(&self, state: &MemberState) -> Time {
+    fn leader_lease_end(&self, state: &MemberState) -> Time {
         let (received, min) = (state.leader_received_at, self.election_timeout.min);
         if self.heartbeats == HeartbeatSenders::All {
             // A candidate may have had its last reply an interval earlier, without having missed anything.

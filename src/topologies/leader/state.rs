@@ -75,7 +75,7 @@ impl MemberState {
         }
     }
 
-    /// Its timers have stood still for this time.
+    /// Moves all timeouts by the time for which the process was paused.
     pub(super) fn postpone_timeouts(&mut self, delay: Span) {
         let times = [&mut self.election_deadline, &mut self.leader_received_at, &mut self.next_quorum_check];
         for time in times.into_iter().chain(&mut self.last_replies).filter(|time| **time != Time::NEVER) {

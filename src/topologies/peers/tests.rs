@@ -94,6 +94,19 @@ fn observers_exchange_votes_and_declare_a_member_dead_when_a_quorum_agrees() {
 }
 
 #[test]
+fn a_vote_that_arrives_after_its_withdrawal_does_not_count() {
+    let config = config(HeartbeatDirection::Push, 2);
+    let (mut member, mut state) = started(&config, N[2]);
+    config.on_verdict(&mut state, &mut member, N[1], Opinion::Dead);
+    member.take_output();
+    for (sent, dead, expected) in [(200, false, ""), (100, true, ""), (300, true, "declare n1 dead")] {
+        let vote = Message::Vote(Vote { subject: N[1], dead });
+        config.on_message(&mut state, member.at(500), N[3], time(sent), vote);
+        assert_eq!(member.take_output(), expected, "sent at {sent} ms");
+    }
+}
+
+#[test]
 fn all_members_choose_the_same_random_observers_and_each_has_as_many() {
     let config =
         Peers { observer_choice: Some(ObserverChoice::Random), ..config(HeartbeatDirection::Push, 1) };

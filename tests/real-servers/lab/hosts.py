@@ -18,7 +18,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 FOLDER = Path("/run/lab")
-PERCENT_DROPPED = {"hole": 100, "loss10": 10, "loss20": 20, "loss30": 30}
+PERCENT_DROPPED = {"outage": 100, "loss10": 10, "loss20": 20, "loss30": 30}
 log = logging.getLogger(__name__)
 
 
