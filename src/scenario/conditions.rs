@@ -27,6 +27,8 @@ crate::table! {
         pub loss: f64 = default(0.0).between(0, 1),
         /// How many lost pings `loss` is calculated from, if it was measured.
         pub single_losses: Option<u32> = optional(),
+        /// Whether the rates of its faults are estimates.
+        pub estimated: bool = default(false),
         /// Faults in addition to those of the scenario.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         pub faults: Vec<NamedFault> = default(Vec::new()),
