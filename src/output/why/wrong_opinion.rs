@@ -14,7 +14,7 @@ use crate::engine::cluster::NodeId;
 use crate::engine::event_log::{Event, MessageInfo, MessageStep, Period};
 use crate::engine::outcome::run_outcome::{Cause, WrongOpinion, WrongOpinionEnd};
 use crate::engine::traits::{Authority, Capacity, FaultEffect, Opinion};
-use crate::units::time::Time;
+use crate::units::time::{Span, Time};
 
 /// Creates the report of a wrong opinion.
 pub(super) fn explain_wrong_opinion(
@@ -178,7 +178,10 @@ impl WrongOpinionExplanation<'_, '_> {
         // The observer measures its timeout with its own clock.
         let clock_speed = 1.0 + self.clock_drift() / 1e6;
         let timeout = silence.deadline.max(silence.since) - silence.since;
-        let extra = returned.max(silence.deadline) - silence.deadline;
+        // A heartbeat is still in time while the suspicion waits for its confirmation.
+        let confirmation = context.scenario.verdict.policy.map_or(Span::ZERO, |policy| policy.confirm_after);
+        let confirmed = silence.deadline + confirmation;
+        let extra = returned.max(confirmed) - confirmed;
         let longer_timeout = context.scenario.detector.kind.implementation().to_wait_longer(
             timeout.fraction(clock_speed),
             extra.fraction(clock_speed),

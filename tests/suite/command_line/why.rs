@@ -5,7 +5,7 @@ use std::path::Path;
 
 use crate::csv_table::CsvTable;
 use crate::golden::{difference, must_all_agree};
-use crate::program::{hbsim, hbsim_ok, project, scratch, utf8};
+use crate::program::{hbsim, hbsim_ok, hbsim_with_input, project, scratch, utf8};
 
 #[test]
 fn explanations_are_as_stored_in_tests_why() {
@@ -157,5 +157,19 @@ fn what_does_not_exist_is_rejected_with_the_valid_numbers() {
         for words in [reason, help] {
             assert!(output.stderr.contains(words), "{arguments:?}\n{}", output.stderr);
         }
+    }
+}
+
+/// The node is silent from 10 s to 16.5 s.
+#[test]
+fn the_suggested_timeout_leaves_out_the_time_of_the_confirmation() {
+    let scenario = "duration = '60s'\ncluster.nodes = 1\n\
+        topology = { kind = 'centralized', interval = '1s', phase = 'aligned' }\n\
+        detector = { kind = 'timeout', timeout = '3s' }\n\
+        faults = [{ kind = 'pause', nodes = 'n0', at = '10.5s', for = '6s' }]";
+    for (confirmation, timeout) in [("0s", "6.5s"), ("2s", "4.5s")] {
+        let set = format!("verdict.confirm_after={confirmation}");
+        let output = hbsim_with_input(scenario, &["why", "-", "--set", &set]).stdout;
+        assert!(output.contains(&format!("detector.timeout={timeout}")), "{output}");
     }
 }
