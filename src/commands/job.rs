@@ -51,7 +51,8 @@ impl Job {
         match &self.kind {
             JobKind::Run(run) => run.warnings(),
             JobKind::Compare(compare) => compare.warnings(),
-            JobKind::Sweep(_) | JobKind::Tune(_) => Vec::new(),
+            JobKind::Sweep(sweep) => sweep.warnings(),
+            JobKind::Tune(_) => Vec::new(),
         }
     }
 

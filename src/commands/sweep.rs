@@ -55,7 +55,24 @@ impl SweepJob {
 
     /// The cells and their cost. `keeps_runs` says whether all finished runs would stay in memory.
     pub(crate) fn cost(&self, session: &Session, keeps_runs: bool) -> CostEstimate {
-        cost_of_cells(&self.plan, session.threads_for(&self.plan, keeps_runs))
+        let mut cost = cost_of_cells(&self.plan, session.threads_for(&self.plan, keeps_runs));
+        cost.report.warnings = self.warnings();
+        cost
+    }
+
+    /// One warning for all cells whose timeout is too short for their interval.
+    pub(super) fn warnings(&self) -> Vec<String> {
+        let plan = &self.plan;
+        let cells: Vec<u32> = (0..plan.cells()).filter(|cell| plan.has_too_short_timeout(*cell)).collect();
+        let Some(first) = cells.first() else { return Vec::new() };
+        let settings = plan.columns().into_iter().zip(plan.labels(*first));
+        let settings: String = settings.map(|(key, value)| format!(", {key}={value}")).collect();
+        vec![format!(
+            "the timeout is too short for the interval in {} of {} (first in cell {first}{settings}): living nodes \
+             will be declared dead between two heartbeats; --where can leave such cells out",
+            cells.len(),
+            counted(plan.cells().into(), "cell"),
+        )]
     }
 
     /// Only simulates the runs of one shard.

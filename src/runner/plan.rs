@@ -51,6 +51,7 @@ struct PlannedCell {
     /// Its position in the product of all axes.
     combination: u32,
     group: u32,
+    has_too_short_timeout: bool,
 }
 
 /// Cells that differ only in failure detection, so one simulation of the traffic serves all of them.
@@ -65,6 +66,7 @@ struct TrafficGroup {
 /// What the plan needs to know of a scenario.
 struct CellSummary {
     combination: u32,
+    has_too_short_timeout: bool,
     traffic: TrafficKey,
     replications: u32,
     cost: (RunCost, DetectorCost),
@@ -115,7 +117,11 @@ impl Plan {
         let same_traffic = by_traffic.chunk_by(|one, other| traffic(one) == traffic(other));
         let mut groups: Vec<&[u32]> = same_traffic.flat_map(|cells| cells.chunks(MAX_TOGETHER)).collect();
         groups.sort_unstable_by_key(|cells| cells[0]);
-        let planned = |summary: &CellSummary| PlannedCell { combination: summary.combination, group: 0 };
+        let planned = |summary: &CellSummary| PlannedCell {
+            combination: summary.combination,
+            group: 0,
+            has_too_short_timeout: summary.has_too_short_timeout,
+        };
         let mut cells: Vec<PlannedCell> = summaries.iter().map(planned).collect();
         let (mut planned_groups, mut grouped_cells) = (Vec::new(), Vec::with_capacity(summaries.len()));
         for (number, group) in (0..).zip(groups) {
@@ -189,6 +195,11 @@ impl Plan {
         self.cells[cell as usize].combination
     }
 
+    /// Whether the timeout of a cell expires between two heartbeats.
+    pub(crate) fn has_too_short_timeout(&self, cell: u32) -> bool {
+        self.cells[cell as usize].has_too_short_timeout
+    }
+
     /// Identifies a run of a cell.
     pub(crate) fn run_id(&self, cell: u32, run: u32) -> RunId {
         RunId { combination: self.combination_of(cell), run }
@@ -242,6 +253,7 @@ impl CellSummary {
         let shared = |text: String| TrafficKey::Shared(Digest::from_text(&text));
         CellSummary {
             combination,
+            has_too_short_timeout: scenario.has_too_short_timeout(),
             traffic: traffic.map_or(TrafficKey::Unique(combination), shared),
             replications: scenario.replications,
             cost: RunCost::with_detector_cost(&ScenarioRunner { scenario, by_second }),

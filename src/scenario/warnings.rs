@@ -8,6 +8,7 @@ use crate::engine::cluster::{NodeId, NodeRole};
 use crate::engine::monitoring::{AtDeadline, PauseGuard};
 use crate::engine::traits::Latency;
 use crate::faults::FaultConfig;
+use crate::topologies::TopologyConfig;
 use crate::units::time::Span;
 
 impl Scenario {
@@ -15,12 +16,7 @@ impl Scenario {
     pub(crate) fn warnings(&self) -> Vec<String> {
         let mut warnings = self.traps();
         let interval = self.heartbeat_timing().interval;
-        let mut latencies = self.network.deliveries().map(|delivery| &delivery.latency);
-        let latency_varies = latencies.any(|latency| latency.quantile(1.0) > latency.quantile(0.0));
-        if let Some(silence) = self.detector_silence()
-            && silence.since == SilenceStart::LastHeartbeat
-            && (silence.max < interval || latency_varies && silence.max == interval)
-        {
+        if let Some(silence) = self.detector_silence().filter(|_| self.has_too_short_timeout()) {
             warnings.push(format!(
                 "a timeout of {} is too short for heartbeats every {interval}: living nodes will be declared dead \
                  between two heartbeats",
@@ -44,12 +40,31 @@ impl Scenario {
                 "the probe_timeout of {timeout} is shorter than most round trips: living nodes will be declared dead"
             ));
         }
+        if matches!(self.topology, TopologyConfig::Hierarchical(_)) && self.members.regions.is_empty() {
+            warnings.push(
+                "the cluster has no regions, so one coordinator serves all nodes: in [cluster], replace `nodes` by \
+                 regions such as regions = { eu = 100, us = 200 }"
+                    .to_owned(),
+            );
+        }
         warnings.extend(self.pause_guard_warning());
         warnings.extend(self.faults.iter().filter_map(|fault| self.fault_warning(fault)));
         if self.faults.is_empty() {
             warnings.push("this scenario has no faults, so there is no crash to detect".to_owned());
         }
         warnings
+    }
+
+    /// Whether the timeout expires between two heartbeats, even if none is lost.
+    pub(crate) fn has_too_short_timeout(&self) -> bool {
+        let Some(silence) = self.detector_silence() else { return false };
+        let interval = self.heartbeat_timing().interval;
+        let latency_varies = || {
+            let mut latencies = self.network.deliveries().map(|delivery| &delivery.latency);
+            latencies.any(|latency| latency.quantile(1.0) > latency.quantile(0.0))
+        };
+        silence.since == SilenceStart::LastHeartbeat
+            && (silence.max < interval || silence.max == interval && latency_varies())
     }
 
     /// A guard must notice all pauses that make an observer suspect living nodes.
@@ -150,6 +165,20 @@ mod tests {
         );
         let document = Document::parse("test", &text).expect("it is TOML");
         Scenario::read(&document, Path::new("")).unwrap_or_else(|page| panic!("{page}")).warnings()
+    }
+
+    #[test]
+    fn a_hierarchy_without_regions_causes_a_warning() {
+        for (cluster, kind, is_expected) in [
+            ("nodes = 9", "hierarchical", true),
+            ("regions.eu = 9", "hierarchical", false),
+            ("nodes = 9", "centralized", false),
+        ] {
+            let text = format!("cluster.{cluster}\ntopology.kind = '{kind}'\ndetector.kind = 'misses'");
+            let document = Document::parse("test", &text).expect("it is TOML");
+            let warnings = Scenario::read(&document, Path::new("")).expect("it is valid").warnings();
+            assert_eq!(warnings.concat().contains("one coordinator serves all"), is_expected, "{text}");
+        }
     }
 
     #[test]
