@@ -29,7 +29,7 @@ pub use experiment::Experiment;
 pub use input::ConditionsInput;
 pub use input::ScenarioInput;
 pub(crate) use job::Job;
-pub(crate) use list::{list_all, list_scenarios, list_sweeps};
+pub(crate) use list::{list_all, list_presets, list_scenarios, list_sweeps};
 pub use request::Request;
 #[cfg(test)]
 pub(crate) use run::timeline;

@@ -11,6 +11,7 @@ use crate::config::{Assignment, Document, InputFile};
 use crate::error::{Error, printable};
 use crate::files::file_error;
 use crate::logs::decode;
+use crate::scenario::built_in::presets_of;
 use crate::units::time::Span;
 
 /// The maximum size of a log: months of pings.
@@ -119,6 +120,8 @@ pub(super) fn read_scenario(name: &str, changes: ScenarioInput) -> Result<Scenar
         // `--set` can name files in the current folder.
         Ok(built_in) if !is_readable(name) => (built_in, None),
         Err(unknown) if name != "-" && matches!(path.try_exists(), Ok(false)) => return Err(unknown),
+        // Operators often have a folder with the name of their product.
+        Err(product) if path.is_dir() && presets_of(name).next().is_some() => return Err(product),
         _ => (ScenarioInput::new(file_name(name), &read_text(name)?), path.parent()),
     };
     let folder = Some(folder.map(Path::to_path_buf).unwrap_or_default());

@@ -1,38 +1,41 @@
 //! `hbsim list`: lists the built-in scenarios, and what theory predicts for real systems.
 
-use clap::{Args, ValueEnum};
+use clap::Args;
+use clap::builder::{PossibleValue, PossibleValuesParser};
 
 use super::printing::{OutputFormat, Status, print};
-use crate::commands::{Request, Session, list_all, list_scenarios, list_sweeps};
+use crate::commands::{Request, Session, list_all, list_presets, list_scenarios, list_sweeps};
 use crate::error::Error;
+use crate::scenario::built_in::{BuiltIn, SYSTEMS};
 
 #[derive(Debug, Args)]
 pub(super) struct ListArguments {
-    /// What to list [default: everything, but systems without predictions]
-    #[arg(value_enum)]
-    what: Option<ListCategory>,
+    /// A group, or a product such as kafka [default: everything, but systems without predictions]
+    #[arg(value_parser = groups_and_products())]
+    what: Option<String>,
     /// The output format
     #[arg(long, value_enum, default_value_t = OutputFormat::Table, requires = "what")]
     format: OutputFormat,
 }
 
-/// The groups of built-in scenarios.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum ListCategory {
-    /// Example scenarios
-    Scenarios,
-    /// Sweeps over many settings
-    Sweeps,
-    /// Real systems with their default settings, and what theory predicts for them
-    Systems,
+fn groups_and_products() -> PossibleValuesParser {
+    let groups = [
+        PossibleValue::new("scenarios").help("Example scenarios"),
+        PossibleValue::new("sweeps").help("Sweeps over many settings"),
+        PossibleValue::new("systems")
+            .help("Real systems with their default settings, and what theory predicts for them"),
+    ];
+    let products = SYSTEMS.iter().flat_map(BuiltIn::products).map(|name| PossibleValue::new(name).hide(true));
+    PossibleValuesParser::new(groups.into_iter().chain(products))
 }
 
 pub(super) fn list(arguments: &ListArguments) -> Result<Status, Error> {
-    let report = match arguments.what {
+    let report = match arguments.what.as_deref() {
         None => list_all()?,
-        Some(ListCategory::Scenarios) => list_scenarios()?,
-        Some(ListCategory::Sweeps) => list_sweeps()?,
-        Some(ListCategory::Systems) => Session::new().answer(&Request::ListSystems)?,
+        Some("scenarios") => list_scenarios()?,
+        Some("sweeps") => list_sweeps()?,
+        Some("systems") => Session::new().answer(&Request::ListSystems)?,
+        Some(product) => list_presets(product)?,
     };
     match arguments.format {
         OutputFormat::Table => print(report),

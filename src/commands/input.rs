@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
+use super::list_presets;
 use crate::config::{Assignment, Document, InputFile, InputFiles, closest_match};
 use crate::error::{Error, printable};
 use crate::scenario::built_in::{self, BuiltIn};
@@ -129,6 +130,11 @@ impl ScenarioInput {
 }
 
 fn no_such_scenario(name: &str) -> Error {
+    if built_in::presets_of(name).next().is_some() {
+        let presets = list_presets(name).expect("presets are valid").to_text(false);
+        return Error::invalid(format!("{name} is a product, not a scenario"))
+            .with_help(format!("use one of its presets:\n{}", presets.trim_end()));
+    }
     let help = match closest_match(name, built_in::all_names()) {
         _ if built_in::scenarios_in(name).next().is_some() => {
             format!("{name} is a group of scenarios; to compare them, use hbsim compare {name}")

@@ -5,7 +5,7 @@ use crate::error::Error;
 use crate::output::{SystemPrediction, predictions_report};
 use crate::report::{Block, DataTable, Report, push_wrapped};
 use crate::scenario::Scenario;
-use crate::scenario::built_in::{BuiltIn, CONDITIONS, EXAMPLES, SWEEPS, SYSTEMS};
+use crate::scenario::built_in::{BuiltIn, CONDITIONS, EXAMPLES, SWEEPS, SYSTEMS, presets_of};
 
 /// The list of everything that is built in.
 pub(crate) fn list_all() -> Result<Report, Error> {
@@ -37,6 +37,11 @@ pub(crate) fn list_sweeps() -> Result<Report, Error> {
     Ok(names_report(&names_with_descriptions(SWEEPS, BuiltIn::stem)?))
 }
 
+/// The presets of a product such as `kafka`.
+pub(crate) fn list_presets(product: &str) -> Result<Report, Error> {
+    Ok(names_report(&names_with_descriptions(presets_of(product), BuiltIn::stem)?))
+}
+
 pub(super) fn list_systems() -> Result<Report, Error> {
     let predict = |system: &BuiltIn| Ok(SystemPrediction::of(system.stem(), &read(system)?));
     Ok(predictions_report(&SYSTEMS.iter().map(predict).collect::<Result<Vec<_>, Error>>()?))
@@ -54,10 +59,10 @@ fn names_report(list: &[[String; 2]]) -> Report {
 
 /// The names of scenarios, each with its description.
 fn names_with_descriptions(
-    list: &[BuiltIn],
+    list: impl IntoIterator<Item = &'static BuiltIn>,
     name: fn(&BuiltIn) -> &'static str,
 ) -> Result<Vec<[String; 2]>, Error> {
-    list.iter().map(|built_in| Ok([name(built_in).to_owned(), read(built_in)?.about])).collect()
+    list.into_iter().map(|built_in| Ok([name(built_in).to_owned(), read(built_in)?.about])).collect()
 }
 
 /// One line for each name and description.

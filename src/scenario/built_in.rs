@@ -158,6 +158,21 @@ built_in! {
     "conditions/wan",
 }
 
+/// Products whose presets do not start with their name, each with the start of the names that they have instead.
+const OTHER_PRODUCT_NAMES: &[(&str, &str)] = &[
+    ("consul", "memberlist-lan"),
+    ("consul", "memberlist-wan"),
+    ("frr", "bfd"),
+    ("hadoop", "hdfs"),
+    ("hadoop", "yarn"),
+    ("k8s", "kubernetes"),
+    ("keepalived", "vrrp"),
+    ("nomad", "memberlist-lan"),
+    ("sentinel", "redis-sentinel"),
+    ("serf", "memberlist"),
+    ("swarm", "docker-swarm"),
+];
+
 impl BuiltIn {
     /// The name without the folder.
     pub(crate) fn stem(&self) -> &'static str {
@@ -167,6 +182,13 @@ impl BuiltIn {
     /// Whether this is its name, with or without the folder.
     fn has_name(&self, name: &str) -> bool {
         self.name == name || self.stem() == name
+    }
+
+    /// The products that a preset describes: `kubernetes` and `k8s`.
+    pub(crate) fn products(&self) -> impl Iterator<Item = &'static str> {
+        let first_word = self.stem().split('-').take(1);
+        let others = OTHER_PRODUCT_NAMES.iter().filter(|(_, start)| self.stem().starts_with(start));
+        first_word.chain(others.map(|(product, _)| *product))
     }
 
     /// The files that it names.
@@ -189,6 +211,11 @@ pub fn all_scenarios() -> impl Iterator<Item = &'static BuiltIn> {
 pub(crate) fn scenarios_in(folder: &str) -> impl Iterator<Item = &'static BuiltIn> {
     let is_in = move |name: &str| name.rsplit_once('/').is_some_and(|(parent, _)| parent == folder);
     all_scenarios().filter(move |built_in| is_in(built_in.name))
+}
+
+/// The presets of a product such as `kafka`.
+pub(crate) fn presets_of(product: &str) -> impl Iterator<Item = &'static BuiltIn> {
+    SYSTEMS.iter().filter(move |system| system.products().any(|name| name.eq_ignore_ascii_case(product)))
 }
 
 /// The content of a file that a built-in scenario names.

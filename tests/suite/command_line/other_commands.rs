@@ -244,3 +244,21 @@ fn help_and_version_go_to_standard_output() {
     let codes = "Exit codes: 0 success, 1 a goal or an [[expect]] was not met, 2 invalid arguments";
     assert!(help.contains(codes), "{help}");
 }
+
+#[test]
+fn the_name_of_a_product_lists_its_presets() {
+    let folder = scratch("products");
+    fs::create_dir(folder.join("etcd")).expect("the folder can be created");
+    for (arguments, code, listed, other) in [
+        (["check", "consul"], 2, &["consul-check", "memberlist-lan", "memberlist-wan"][..], "-local"),
+        (["run", "etcd"], 2, &["etcd-lease", "etcd-raft", "etcd election defaults"], "kafka"),
+        (["compare", "k8s"], 2, &["kubernetes-node", "kubernetes-liveness"], "etcd"),
+        (["show", "Redis"], 2, &["redis-sentinel"], "etcd"),
+        (["list", "kafka"], 0, &["kafka-broker-zk", "Kafka consumer groups"], "zookeeper-session"),
+    ] {
+        let output = hbsim_in(&folder, &arguments);
+        let text = output.stdout + &output.stderr;
+        assert_eq!(output.code, Some(code), "{text}");
+        assert!(listed.iter().all(|name| text.contains(name)) && !text.contains(other), "{text}");
+    }
+}
