@@ -58,7 +58,9 @@ impl Session {
             }
             Request::Explain { scenario, simulate } => explain::explain(scenario, *simulate, self),
             Request::Check { scenario } => check(scenario, self)?.into_report(),
-            Request::Measure { ping, gc } => measure::measure(ping.as_ref(), gc.as_ref()),
+            Request::Measure { ping, gc, base } => {
+                measure::measure(ping.as_ref(), gc.as_ref(), base.as_ref())
+            }
             Request::ListSystems => list::list_systems(),
         }
     }

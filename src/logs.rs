@@ -3,6 +3,7 @@
 //! The format is recognised by the content. Real logs contain damaged lines, so these are skipped and counted. All
 //! times are in seconds. `docs/conditions.md` explains how the logs are interpreted.
 
+mod base;
 mod excerpt;
 mod jvm;
 mod measurements;
@@ -19,6 +20,7 @@ use serde::{Deserialize, Serialize};
 use crate::config::{FileError, Keyword};
 use crate::units::numbers::counted;
 use crate::units::range::TimeRange;
+pub(crate) use base::BaseConditions;
 pub(crate) use excerpt::Excerpt;
 pub(crate) use measurements::Measurements;
 pub(crate) use pauses::{LoggedPause, PauseLog};

@@ -10,7 +10,7 @@ use crate::error::Error;
 
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("log").args(["ping", "gc"]).required(true).multiple(true))]
-#[command(mut_arg("conditions", |option| option.hide(true)))]
+#[command(mut_arg("conditions", |option| option.hide(true).conflicts_with_all(["ping", "gc"])))]
 pub(super) struct IncidentArguments {
     #[command(flatten)]
     scenario: ScenarioArguments,

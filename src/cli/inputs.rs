@@ -29,8 +29,8 @@ pub(super) struct ScenarioArguments {
 /// Changes to a scenario.
 #[derive(Debug, Default, PartialEq, Args)]
 pub(super) struct Overrides {
-    /// How network and processes behave: quiet, rack, zone, busy, wan, or a file of hbsim measure
-    #[arg(long = "in", value_name = "CONDITIONS", conflicts_with_all = ["ping", "gc"])]
+    /// How network and processes behave: quiet, rack, zone, busy, wan, or a file of hbsim measure. Logs are added to them [default with logs: zone]
+    #[arg(long = "in", value_name = "CONDITIONS")]
     conditions: Option<String>,
     #[command(flatten)]
     pub(super) logs: LogFiles,
@@ -73,13 +73,10 @@ impl ScenarioArguments {
 impl Overrides {
     /// The changes, in an input without a text.
     pub(super) fn read(&self) -> Result<ScenarioInput, Error> {
-        let conditions = match (&self.conditions, self.logs.read()?) {
-            (Some(name), _) if is_readable(name) => {
-                Some(ConditionsInput::File(InputFile::new(name, &read_text(name)?)))
-            }
-            (Some(name), _) => Some(ConditionsInput::BuiltIn(name.clone())),
-            (None, (None, None)) => None,
-            (None, (ping, gc)) => Some(ConditionsInput::from_logs(ping.as_ref(), gc.as_ref())?),
+        let named = self.conditions.as_deref().map(read_conditions).transpose()?;
+        let conditions = match self.logs.read()? {
+            (None, None) => named,
+            (ping, gc) => Some(ConditionsInput::from_logs(ping.as_ref(), gc.as_ref(), named.as_ref())?),
         };
         self.with_conditions(conditions)
     }
@@ -100,6 +97,14 @@ impl LogFiles {
     pub(super) fn read(&self) -> Result<(Option<InputFile>, Option<InputFile>), Error> {
         Ok((self.ping.as_deref().map(read_log).transpose()?, self.gc.as_deref().map(read_log).transpose()?))
     }
+}
+
+/// The value of `--in`.
+pub(super) fn read_conditions(name: &str) -> Result<ConditionsInput, Error> {
+    if is_readable(name) {
+        return Ok(ConditionsInput::File(InputFile::new(name, &read_text(name)?)));
+    }
+    Ok(ConditionsInput::BuiltIn(name.to_owned()))
 }
 
 fn read_log(path: &str) -> Result<InputFile, Error> {
@@ -156,8 +161,8 @@ pub(super) fn paths_of(input: &ScenarioInput) -> Vec<PathBuf> {
     paths.extend(input.files.iter().map(|file| folder.join(&file.name)));
     match &input.conditions {
         Some(ConditionsInput::File(file)) => paths.push(PathBuf::from(&file.name)),
-        Some(ConditionsInput::Measured { ping, gc, .. }) => {
-            paths.extend(ping.iter().chain(gc).map(PathBuf::from))
+        Some(ConditionsInput::Measured { ping, gc, base, .. }) => {
+            paths.extend(ping.iter().chain(gc).chain(base).map(PathBuf::from))
         }
         Some(ConditionsInput::BuiltIn(_)) | None => {}
     }

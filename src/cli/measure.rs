@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::{ArgGroup, Args};
 
-use super::inputs::LogFiles;
+use super::inputs::{LogFiles, read_conditions};
 use super::printing::{Status, print, print_to_stderr};
 use crate::commands::{Request, Session};
 use crate::error::Error;
@@ -15,6 +15,9 @@ use crate::files::create_new;
 pub(super) struct MeasureArguments {
     #[command(flatten)]
     logs: LogFiles,
+    /// The conditions whose rare faults are added: rack, zone, busy, wan, a file, or quiet for none [default: zone]
+    #[arg(long = "in", value_name = "CONDITIONS")]
+    base: Option<String>,
     /// The file to write; it must not exist yet [default: standard output]
     #[arg(long, short, value_name = "FILE")]
     out: Option<PathBuf>,
@@ -22,7 +25,8 @@ pub(super) struct MeasureArguments {
 
 pub(super) fn measure(arguments: &MeasureArguments) -> Result<Status, Error> {
     let (ping, gc) = arguments.logs.read()?;
-    let report = Session::new().answer(&Request::Measure { ping, gc })?;
+    let base = arguments.base.as_deref().map(read_conditions).transpose()?;
+    let report = Session::new().answer(&Request::Measure { ping, gc, base })?;
     report.remarks.iter().for_each(|remark| print_to_stderr(&remark.text));
     let Some(file) = &arguments.out else { return print(report) };
     create_new(file, &report.to_text(false))?;

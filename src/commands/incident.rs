@@ -5,7 +5,7 @@ mod reconstruction;
 use super::{ScenarioInput, Session};
 use crate::engine::control::RunControl;
 use crate::error::Error;
-use crate::logs::{Measurements, Timestamp};
+use crate::logs::{BaseConditions, Measurements, Timestamp};
 use crate::output::{Clock, Incident, IncidentKind, IncidentReport, Reproduction};
 use crate::report::Report;
 use crate::runner::ScenarioRunner;
@@ -20,7 +20,7 @@ pub(super) fn incident(
 ) -> Result<Report, Error> {
     // Links and channels without a latency of their own get that of the logs.
     let mut document = input.document()?;
-    use_conditions_file(&mut document, "measured", &logs.to_conditions())?;
+    use_conditions_file(&mut document, "measured", &logs.to_conditions(&BaseConditions::default()))?;
     let reconstruction = Reconstruction::new(Scenario::read(&document, input.input_files())?, logs, at)?;
     let runs = input.replications.unwrap_or_else(|| reconstruction.affordable_runs());
     // Each run is simulated with the current timeout, and at least once with a longer one.

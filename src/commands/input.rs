@@ -52,6 +52,8 @@ pub enum ConditionsInput {
         ping: Option<String>,
         /// The name of the garbage collection log.
         gc: Option<String>,
+        /// The name of the conditions that the logs were added to, if it was given.
+        base: Option<String>,
         /// The conditions as TOML.
         text: String,
     },

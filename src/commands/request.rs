@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::ScenarioInput;
+use super::{ConditionsInput, ScenarioInput};
 use crate::config::{Assignment, InputFile};
 use crate::runner::PrecisionGoal;
 use crate::tuning::{DetectionGoal, FalsePositivesGoal};
@@ -186,7 +186,7 @@ pub enum Request {
     /// ```
     /// # use hbsim::*;
     /// let ping = InputFile::new("ping.log", "64 bytes from 192.0.2.1: icmp_seq=1 ttl=57 time=12.4 ms");
-    /// let report = Session::new().answer(&Request::Measure { ping: Some(ping), gc: None })?;
+    /// let report = Session::new().answer(&Request::Measure { ping: Some(ping), gc: None, base: None })?;
     /// assert!(report.to_text(false).contains("6.2ms"));
     /// # Ok::<(), Error>(())
     /// ```
@@ -195,6 +195,8 @@ pub enum Request {
         ping: Option<InputFile>,
         /// A log of Java's garbage collector, or pauses from Prometheus.
         gc: Option<InputFile>,
+        /// The conditions that the logs are added to, like `--in`. The default is `zone`.
+        base: Option<ConditionsInput>,
     },
     /// Which real systems are built in, and what does theory predict for each?
     ///

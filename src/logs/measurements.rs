@@ -1,7 +1,7 @@
 //! Turns logs into a conditions file.
 
 use super::round_trips::one_way_loss;
-use super::{Log, LogEvent, PauseLog, PingLog, Timestamp};
+use super::{BaseConditions, Log, LogEvent, PauseLog, PingLog, Timestamp};
 use crate::units::numbers::{precise_number, short_duration, sort_by_number};
 use crate::units::time::Span;
 
@@ -39,12 +39,25 @@ impl Measurements {
         pings.chain(self.pauses.iter().map(|log| text(log, &log.summary()))).collect()
     }
 
+    /// The time that the shorter log covers.
+    fn duration(&self) -> f64 {
+        let pings = self.pings.iter().map(|log| log.duration);
+        pings.chain(self.pauses.iter().map(|log| log.duration)).fold(f64::INFINITY, f64::min)
+    }
+
+    /// The words with which results name the conditions.
+    fn about(&self, base: &BaseConditions) -> String {
+        if base.has_faults() {
+            format!("as measured in {}, with the rare faults of {}", self.files(), base.name)
+        } else {
+            format!("judged by {} alone ({})", self.files(), short_duration(self.duration()))
+        }
+    }
+
     /// What was read, what was skipped, and what the logs cannot show.
-    pub(crate) fn notes(&self) -> Vec<String> {
-        let durations =
-            self.pings.iter().map(|log| log.duration).chain(self.pauses.iter().map(|log| log.duration));
+    pub(crate) fn notes(&self, base: &BaseConditions) -> Vec<String> {
         // With a probability of 95 %, a log contains an event that is expected three times in it.
-        let rarest = short_duration(durations.fold(f64::INFINITY, f64::min) / 3.0);
+        let rarest = short_duration(self.duration() / 3.0);
         let mut missing = vec![format!("events that occur less than once in {rarest}")];
         match self.pings.as_ref().map(PingLog::interval) {
             None => missing.push("the network (add --ping)".to_owned()),
@@ -60,15 +73,20 @@ impl Measurements {
         if let Some(pause) = longest_omitted.filter(|pause| pause.length > SHORT_PAUSE_SECONDS) {
             notes.push(format!("Only pauses above {} are replayed.", short_duration(pause.length)));
         }
-        notes.push(format!("The logs cannot show {}, or problems of the monitor.", missing.join(", ")));
+        let mut limits = format!("The logs cannot show {}, or problems of the monitor.", missing.join(", "));
+        if base.has_faults() {
+            limits += &format!(" So the faults of {} are added; --in quiet leaves them out.", base.name);
+        }
+        notes.push(limits);
         notes
     }
 
-    /// The text of the conditions file.
-    pub(crate) fn to_conditions(&self) -> String {
-        let about = quoted(&format!("as measured in {}", self.files()));
-        let notes = list(self.notes().iter().map(|note| quoted(note)));
+    /// The text of the conditions file. The logs replace what they can measure, and the rest of `base` remains.
+    pub(crate) fn to_conditions(&self, base: &BaseConditions) -> String {
+        let about = quoted(&self.about(base));
+        let notes = list(self.notes(base).iter().chain(&base.notes).map(|note| quoted(note)));
         let mut text = format!("name = \"measured\"\nabout = {about}\nnotes = {notes}\n");
+        text += &format!("estimated = {}\n", base.estimated);
         let mut replays = Vec::new();
         if let Some(log) = &self.pings {
             let (outages, other_losses) = log.outages(MAX_OUTAGES);
@@ -86,8 +104,9 @@ impl Measurements {
                 [outages, slow, lossy].map(with_few_sources).concat(),
             ));
         } else {
-            text += "loss = 0.0001 # not measured: as in a cloud zone\nsingle_losses = 0\n";
+            text += &base.network();
         }
+        text += &base.faults();
         if let Some(log) = &self.pauses {
             let long = log.entries.iter().filter(|pause| pause.length > SHORT_PAUSE_SECONDS).count();
             let pauses = log.longest(long.clamp(DESCRIBED_EVENTS, MAX_EVENTS));

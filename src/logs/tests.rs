@@ -186,8 +186,8 @@ fn losses_and_slow_replies_become_conditions() {
         let answered = (0..1000).filter(|number| !lost.contains(number));
         let text: String =
             answered.map(|number| reply(number, if number == 500 { 2850 } else { 2 })).collect();
-        let conditions =
-            Measurements { pings: PingLog::read("log", &text).ok(), pauses: None }.to_conditions();
+        let conditions = Measurements { pings: PingLog::read("log", &text).ok(), pauses: None }
+            .to_conditions(&BaseConditions::default());
         assert!(conditions.contains(expected), "{expected} in {conditions}");
     }
 }
@@ -200,7 +200,11 @@ fn only_logs_of_the_same_period_are_replayed_together() {
         let gc = format!("[{start}000ms] Using G1\n[{}000ms] GC(0) Pause Full 9ms", start + 99);
         let logs =
             Measurements { pings: PingLog::read("a", &pings).ok(), pauses: PauseLog::read("b", &gc).ok() };
-        assert_eq!(logs.to_conditions().matches("[[faults]]").count(), faults, "{start}");
+        assert_eq!(
+            logs.to_conditions(&BaseConditions::default()).matches("[[faults]]").count(),
+            faults,
+            "{start}"
+        );
     }
 }
 

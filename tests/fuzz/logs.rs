@@ -11,7 +11,7 @@ const SCENARIO: &str =
 libfuzzer_sys::fuzz_target!(|text: &str| {
     let log = InputFile::new("fuzz.log", text);
     for (ping, gc) in [(Some(&log), None), (None, Some(&log)), (Some(&log), Some(&log))] {
-        let Ok(conditions) = ConditionsInput::from_logs(ping, gc) else { continue };
+        let Ok(conditions) = ConditionsInput::from_logs(ping, gc, None) else { continue };
         let scenario = ScenarioInput { replications: Some(1), ..ScenarioInput::new("small", SCENARIO) };
         let measured = ScenarioInput { conditions: Some(conditions), ..scenario.clone() };
         small_session().answer(&Request::Check { scenario: measured }).expect("the conditions are valid");

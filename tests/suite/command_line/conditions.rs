@@ -39,6 +39,37 @@ fn a_file_of_measure_is_the_same_as_its_logs_and_is_not_overwritten() {
 }
 
 #[test]
+fn logs_replace_only_what_they_can_measure() {
+    for base in ["rack", "zone", "busy", "wan", "scenarios/conditions/wan.toml"] {
+        let before = &resolved(&["first", "--in", base])["conditions"];
+        for (log, keeps_network) in [(&LOGS[..2], false), (&LOGS[2..], true)] {
+            let after = &resolved(&[&["first", "--in", base], log].concat())["conditions"];
+            for key in ["latency", "loss"] {
+                assert_eq!(after[key] == before[key], keeps_network, "{key} of {base} with {log:?}");
+            }
+            let mut faults = after["faults"].as_array().expect("a list").clone();
+            assert_eq!(faults.pop().expect("a fault")["kind"].as_str(), Some("replay"));
+            assert_eq!(Some(&faults), before["faults"].as_array(), "{base} with {log:?}");
+        }
+    }
+}
+
+#[test]
+fn measured_conditions_say_what_they_rest_on() {
+    for (base, about, estimated, loss) in [
+        (&[][..], "as measured in gc.log, with the rare faults of zone", true, 0.0001),
+        (&["--in", "wan"], "as measured in gc.log, with the rare faults of wan", true, 0.001),
+        (&["--in", "quiet"], "judged by gc.log alone (17.1 min)", false, 0.0001),
+    ] {
+        let file: toml::Table =
+            hbsim_ok(&[&["measure"], &LOGS[2..], base].concat()).stdout.parse().expect("TOML");
+        assert_eq!(file["about"].as_str(), Some(about));
+        assert_eq!(file["estimated"].as_bool(), Some(estimated), "{about}");
+        assert_eq!(file["loss"].as_float(), Some(loss), "{about}");
+    }
+}
+
+#[test]
 fn results_do_not_need_their_logs() {
     let folder = scratch("results-without-logs");
     let [log, out, report] = ["ping.log", "out", "report.html"].map(|name| folder.join(name));
@@ -81,7 +112,8 @@ fn wrong_conditions_and_logs_are_refused() {
     for (arguments, error) in [
         (&["run", "first", "--in", "cloud"][..], "one of quiet, rack, zone, busy, wan"),
         (&["run", "first", "--in", "scenarios/first.toml"], "`duration` is not a key of [conditions]"),
-        (&["run", "first", "--in", "zone", "--gc", LOGS[3]], "cannot be used with"),
+        (&["incident", "first", "--at", "03:02", "--in", "zone", "--gc", LOGS[3]], "cannot be used with"),
+        (&["measure", "--in", "scenarios/first.toml", "--gc", LOGS[3]], "not a conditions file: line"),
         (&["run", "first", "--ping", LOGS[3]], "gc.log holds no replies"),
         (&["run", "zone"], "--in zone"),
         (&["measure"], "--ping"),
