@@ -29,7 +29,7 @@ use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind, set_hook};
 use std::process::ExitCode;
 
-use clap::{CommandFactory, Parser, Subcommand};
+use clap::{Arg, CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use crate::error::{Error, ErrorKind};
 use printing::{Status, print_to_stderr};
@@ -51,7 +51,7 @@ enum Command {
     Run(Box<run::RunArguments>),
     /// Simulate a scenario with many combinations of settings
     Sweep(Box<sweep::SweepArguments>),
-    /// Find the settings that meet your goals with the fewest messages
+    /// Review an interval and a timeout, and recommend others if they miss your goals
     Tune(Box<tune::TuneArguments>),
     /// Turn ping and garbage collection logs into conditions for --in
     Measure(measure::MeasureArguments),
@@ -90,7 +90,7 @@ enum Command {
 
 /// Runs the command in the arguments and returns its exit code.
 pub fn main() -> ExitCode {
-    let arguments = Cli::parse();
+    let arguments = parse_arguments();
     signals::report_system_limits();
     // A panic is reported like any other error, without a backtrace.
     set_hook(Box::new(|_| {}));
@@ -99,6 +99,21 @@ pub fn main() -> ExitCode {
         Ok(Status::Success) => 0,
         Ok(Status::MissedGoal) => 1,
         Err(error) => print_error(&error),
+    })
+}
+
+/// `--gc gc.log*` takes all words that follow. If the scenario is missing then, each such option takes one file.
+fn parse_arguments() -> Cli {
+    Cli::try_parse().unwrap_or_else(|error| {
+        if error.kind() != clap::error::ErrorKind::MissingRequiredArgument {
+            error.exit();
+        }
+        let one_file = |option: Arg| match option.get_id().as_str() {
+            "ping" | "gc" => option.num_args(1),
+            _ => option,
+        };
+        let matches = Cli::command().mut_subcommands(|command| command.mut_args(one_file)).try_get_matches();
+        matches.and_then(|matches| Cli::from_arg_matches(&matches)).unwrap_or_else(|_| error.exit())
     })
 }
 

@@ -53,14 +53,12 @@ impl Session {
                 why::why(scenario, *run, why::Subject::new(*wrong_opinion, *crash)?, self)
             }
             Request::Incident { scenario, at, ping, gc, ping_start, gc_start } => {
-                let logs = measure::read_logs(ping.as_ref(), gc.as_ref())?;
+                let logs = measure::read_logs(ping, gc)?;
                 incident::incident(scenario, &incident::with_starts(logs, ping_start, gc_start)?, at, self)
             }
             Request::Explain { scenario, simulate } => explain::explain(scenario, *simulate, self),
             Request::Check { scenario } => check(scenario, self)?.into_report(),
-            Request::Measure { ping, gc, base } => {
-                measure::measure(ping.as_ref(), gc.as_ref(), base.as_ref())
-            }
+            Request::Measure { ping, gc, base } => measure::measure(ping, gc, base.as_ref()),
             Request::ListSystems => list::list_systems(),
         }
     }

@@ -1,14 +1,18 @@
-//! Reads what users have measured: the output of `ping`, logs of a Java virtual machine, and Prometheus range queries.
+//! Reads what users have measured: the output of `ping` and `fping`, logs of Java and Go, and metrics of Prometheus.
 //!
 //! The format is recognised by the content. Real logs contain damaged lines, so these are skipped and counted. All
 //! times are in seconds. `docs/conditions.md` explains how the logs are interpreted.
 
 mod base;
 mod excerpt;
+mod fping;
+mod go;
+mod histogram;
 mod jvm;
 mod measurements;
 mod pauses;
 mod ping;
+mod ping_series;
 mod prometheus;
 mod round_trips;
 #[cfg(test)]
@@ -18,7 +22,7 @@ mod timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::config::{FileError, Keyword};
-use crate::units::numbers::counted;
+use crate::units::numbers::{counted, sort_by_number};
 use crate::units::range::TimeRange;
 pub(crate) use base::BaseConditions;
 pub(crate) use excerpt::Excerpt;
@@ -30,8 +34,8 @@ pub(crate) use timestamp::Timestamp;
 /// The entries of a log.
 #[derive(Clone, Debug)]
 pub(crate) struct Log<T> {
-    /// The name of its file.
-    pub file: String,
+    /// The names of its files. There is at least one.
+    files: Vec<String>,
     /// The entries in the order of their times.
     pub entries: Vec<T>,
     /// How much time it covers.
@@ -40,6 +44,12 @@ pub(crate) struct Log<T> {
     pub period: Option<TimeRange<Timestamp>>,
     /// What was skipped or assumed, in sentences.
     pub notes: Vec<String>,
+}
+
+/// A ping or a pause.
+pub(crate) trait LogEntry {
+    /// Where it starts.
+    fn position(&mut self) -> &mut Position;
 }
 
 /// Where an entry is in its log.
@@ -51,6 +61,8 @@ pub(crate) struct Position {
     pub time: Option<Timestamp>,
     /// Its line, counted from 1.
     pub line: Option<usize>,
+    /// Which of the files of its log has this line.
+    pub file: usize,
 }
 
 /// An outage, a pause, a slow reply or a lossy period.
@@ -120,7 +132,15 @@ impl Position {
 impl<T> Log<T> {
     fn new(file: &str) -> Log<T> {
         let file = file.replace(char::is_control, " ");
-        Log { file, entries: Vec::new(), duration: 0.0, period: None, notes: Vec::new() }
+        Log { files: vec![file], entries: Vec::new(), duration: 0.0, period: None, notes: Vec::new() }
+    }
+
+    /// What sentences call it.
+    pub(crate) fn name(&self) -> String {
+        match self.files.len() - 1 {
+            0 => self.files[0].clone(),
+            more => format!("{} (and {})", self.files[0], counted(more as f64, "more file")),
+        }
     }
 
     /// Adds a note about lines that could not be read, if there are any.
@@ -145,8 +165,39 @@ impl<T> Log<T> {
             length,
             latency: None,
             loss: None,
-            source: format!("{when} ({cause}, {}{line})", self.file),
+            source: format!("{when} ({cause}, {}{line})", self.files[start.file]),
         }
+    }
+}
+
+impl<T: LogEntry> Log<T> {
+    /// Lets the logs of several files follow each other, in the order of their dates. `None` if there is none.
+    pub(crate) fn join(mut parts: Vec<Log<T>>) -> Option<Log<T>> {
+        if parts.len() < 2 {
+            return parts.pop();
+        }
+        sort_by_number(&mut parts, |part| part.period.map_or(f64::INFINITY, |period| period.from.unix));
+        // The logs of several machines overlap.
+        let periods = parts.iter().map(|part| part.period).collect::<Option<Vec<_>>>();
+        let periods =
+            periods.filter(|all| all.windows(2).all(|pair| pair[0].until.unix < pair[1].from.unix + 60.0));
+        let period = periods.map(|all| TimeRange { from: all[0].from, until: all[all.len() - 1].until });
+        let mut common_notes = parts[0].notes.clone();
+        common_notes.retain(|note| parts.iter().all(|part| part.notes.contains(note)));
+        let mut log =
+            Log { files: Vec::new(), entries: Vec::new(), duration: 0.0, period, notes: Vec::new() };
+        for mut part in parts {
+            for position in part.entries.iter_mut().map(T::position) {
+                (position.at, position.file) = (position.at + log.duration, log.files.len());
+            }
+            let own_notes = part.notes.iter().filter(|note| !common_notes.contains(note));
+            log.notes.extend(own_notes.map(|note| format!("{}: {note}", part.name())));
+            log.entries.append(&mut part.entries);
+            log.files.append(&mut part.files);
+            log.duration += part.duration;
+        }
+        log.notes.splice(..0, common_notes);
+        Some(log)
     }
 }
 

@@ -1,10 +1,11 @@
 //! The arguments that name a scenario, its changes and logs. They are read into memory for a request.
 
 use std::fs::File;
-use std::io::{self, Read};
+use std::io::{self, BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use flate2::bufread::MultiGzDecoder;
 
 use crate::commands::{ConditionsInput, STANDARD_INPUT, ScenarioInput};
 use crate::config::{Assignment, Document, InputFile};
@@ -14,7 +15,7 @@ use crate::logs::decode;
 use crate::scenario::built_in::presets_of;
 use crate::units::time::Span;
 
-/// The maximum size of a log: months of pings.
+/// The maximum size of the logs of one kind: months of pings.
 const MAX_LOG_BYTES: u64 = 512 << 20;
 
 /// A scenario, and the changes to it.
@@ -48,15 +49,15 @@ pub(super) struct Overrides {
     replications: Option<u32>,
 }
 
-/// The logs of one node.
+/// Logs. Several files of one kind follow each other.
 #[derive(Debug, Default, PartialEq, Args)]
 pub(super) struct LogFiles {
-    /// A measured network: the output of ping, or probe durations from Prometheus
-    #[arg(long, value_name = "FILE")]
-    ping: Option<String>,
-    /// Measured pauses: a log of Java's garbage collector, or pauses from Prometheus
-    #[arg(long, value_name = "FILE")]
-    gc: Option<String>,
+    /// A measured network: the output of ping or fping, or probe durations from Prometheus; files can be gzipped
+    #[arg(long, value_name = "FILE", num_args = 1..)]
+    ping: Vec<String>,
+    /// Measured pauses: garbage collection logs of Java or Go, or pauses and histograms from Prometheus; files can be gzipped
+    #[arg(long, value_name = "FILE", num_args = 1..)]
+    gc: Vec<String>,
 }
 
 impl ScenarioArguments {
@@ -74,11 +75,11 @@ impl Overrides {
     /// The changes, in an input without a text.
     pub(super) fn read(&self) -> Result<ScenarioInput, Error> {
         let named = self.conditions.as_deref().map(read_conditions).transpose()?;
-        let conditions = match self.logs.read()? {
-            (None, None) => named,
-            (ping, gc) => Some(ConditionsInput::from_logs(ping.as_ref(), gc.as_ref(), named.as_ref())?),
-        };
-        self.with_conditions(conditions)
+        let (ping, gc) = self.logs.read()?;
+        if ping.is_empty() && gc.is_empty() {
+            return self.with_conditions(named);
+        }
+        self.with_conditions(Some(ConditionsInput::from_logs(&ping, &gc, named.as_ref())?))
     }
 
     fn with_conditions(&self, conditions: Option<ConditionsInput>) -> Result<ScenarioInput, Error> {
@@ -93,9 +94,9 @@ impl Overrides {
 }
 
 impl LogFiles {
-    /// The ping log and the garbage collection log.
-    pub(super) fn read(&self) -> Result<(Option<InputFile>, Option<InputFile>), Error> {
-        Ok((self.ping.as_deref().map(read_log).transpose()?, self.gc.as_deref().map(read_log).transpose()?))
+    /// The ping logs and the garbage collection logs.
+    pub(super) fn read(&self) -> Result<(Vec<InputFile>, Vec<InputFile>), Error> {
+        Ok((read_logs(&self.ping)?, read_logs(&self.gc)?))
     }
 }
 
@@ -107,15 +108,32 @@ pub(super) fn read_conditions(name: &str) -> Result<ConditionsInput, Error> {
     Ok(ConditionsInput::BuiltIn(name.to_owned()))
 }
 
-fn read_log(path: &str) -> Result<InputFile, Error> {
-    let (name, mut bytes) = (printable(path), Vec::new());
-    let size = File::open(path).and_then(|file| file.take(MAX_LOG_BYTES + 1).read_to_end(&mut bytes));
-    if size.map_err(|error| Error::invalid(format!("cannot read {name}: {error}")))? as u64 > MAX_LOG_BYTES {
-        return Err(Error::invalid(format!("{name} is larger than 512 MiB")).with_help("use a part of it"));
+fn read_logs(paths: &[String]) -> Result<Vec<InputFile>, Error> {
+    let (mut logs, mut left) = (Vec::new(), MAX_LOG_BYTES);
+    for path in paths {
+        let name = printable(path);
+        let bytes = unpacked(path, left + 1)
+            .map_err(|error| Error::invalid(format!("cannot read {name}: {error}")))?;
+        left = left.checked_sub(bytes.len() as u64).ok_or_else(|| {
+            Error::invalid(format!("with {name}, the logs are larger than 512 MiB"))
+                .with_help("use a part of them")
+        })?;
+        let text = decode(&bytes);
+        drop(bytes);
+        logs.push(InputFile::new(path, &text));
     }
-    let text = decode(&bytes);
-    drop(bytes);
-    Ok(InputFile::new(path, &text))
+    Ok(logs)
+}
+
+/// At most `limit` bytes of a file, which may be gzipped.
+fn unpacked(path: &str, limit: u64) -> io::Result<Vec<u8>> {
+    let (mut file, mut bytes) = (BufReader::new(File::open(path)?), Vec::new());
+    if file.fill_buf()?.starts_with(b"\x1f\x8b") {
+        MultiGzDecoder::new(file).take(limit).read_to_end(&mut bytes)?;
+    } else {
+        file.take(limit).read_to_end(&mut bytes)?;
+    }
+    Ok(bytes)
 }
 
 /// Adds a file, standard input or a built-in scenario to some changes.

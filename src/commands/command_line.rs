@@ -35,8 +35,8 @@ pub(super) fn scenario_options(scenario: &ScenarioInput) -> Vec<CommandOption> {
     let ScenarioInput { conditions, set, nodes, seed, replications, name: _, text: _, files: _, folder: _ } =
         scenario;
     let (named, ping, gc) = match conditions {
-        Some(ConditionsInput::Measured { ping, gc, base, .. }) => (base.as_deref(), ping, gc),
-        other => (other.as_ref().map(ConditionsInput::name), &None, &None),
+        Some(ConditionsInput::Measured { ping, gc, base, .. }) => (base.as_deref(), &ping[..], &gc[..]),
+        other => (other.as_ref().map(ConditionsInput::name), &[][..], &[][..]),
     };
     vec![
         option("--in", named),

@@ -48,10 +48,10 @@ pub enum ConditionsInput {
     File(InputFile),
     /// What [`ConditionsInput::from_logs`] has found. The logs themselves can be too large to keep.
     Measured {
-        /// The name of the ping log.
-        ping: Option<String>,
-        /// The name of the garbage collection log.
-        gc: Option<String>,
+        /// The names of the ping logs.
+        ping: Vec<String>,
+        /// The names of the logs with pauses.
+        gc: Vec<String>,
         /// The name of the conditions that the logs were added to, if it was given.
         base: Option<String>,
         /// The conditions as TOML.

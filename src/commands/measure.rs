@@ -5,15 +5,15 @@ use std::path::Path;
 use super::ConditionsInput;
 use crate::config::{FileError, InputFile};
 use crate::error::Error;
-use crate::logs::{BaseConditions, Measurements, PauseLog, PingLog};
+use crate::logs::{BaseConditions, Log, LogEntry, Measurements, PauseLog, PingLog};
 use crate::report::{Block, Remark, Report, WIDTH, wrap_text};
 
 /// The conditions that logs are added to, unless the user names others.
 const DEFAULT_BASE: &str = "zone";
 
 pub(super) fn measure(
-    ping: Option<&InputFile>,
-    gc: Option<&InputFile>,
+    ping: &[InputFile],
+    gc: &[InputFile],
     base: Option<&ConditionsInput>,
 ) -> Result<Report, Error> {
     let (base, logs) = (read_base(base)?, read_logs(ping, gc)?);
@@ -23,7 +23,7 @@ pub(super) fn measure(
 }
 
 impl ConditionsInput {
-    /// The conditions that the logs of one node show, like `--ping` and `--gc`. At least one log is needed.
+    /// The conditions that logs show, like `--ping` and `--gc`. At least one file is needed.
     ///
     /// Pings replace the latency and the packet loss of `base`, which defaults to `zone`. Its faults remain.
     ///
@@ -31,18 +31,18 @@ impl ConditionsInput {
     /// # use hbsim::*;
     /// let ping = InputFile::new("ping.log", "64 bytes from 192.0.2.1: icmp_seq=1 ttl=57 time=12.4 ms");
     /// let mut scenario = ScenarioInput::built_in("haproxy")?;
-    /// scenario.conditions = Some(ConditionsInput::from_logs(Some(&ping), None, None)?);
+    /// scenario.conditions = Some(ConditionsInput::from_logs(&[ping], &[], None)?);
     /// let report = Session::new().answer(&Request::Check { scenario })?;
     /// assert!(report.to_text(false).contains("as measured in ping.log"));
     /// # Ok::<(), Error>(())
     /// ```
     pub fn from_logs(
-        ping: Option<&InputFile>,
-        gc: Option<&InputFile>,
+        ping: &[InputFile],
+        gc: &[InputFile],
         base: Option<&ConditionsInput>,
     ) -> Result<ConditionsInput, Error> {
         let text = read_logs(ping, gc)?.to_conditions(&read_base(base)?);
-        let [ping, gc] = [ping, gc].map(|log| Some(log?.name.clone()));
+        let [ping, gc] = [ping, gc].map(|files| files.iter().map(|file| file.name.clone()).collect());
         let base = base.map(|base| base.name().to_owned());
         Ok(ConditionsInput::Measured { ping, gc, base, text })
     }
@@ -58,17 +58,17 @@ fn file_name(path: &str) -> &str {
     Path::new(path).file_name().and_then(|name| name.to_str()).unwrap_or(path)
 }
 
-pub(super) fn read_logs(ping: Option<&InputFile>, gc: Option<&InputFile>) -> Result<Measurements, Error> {
-    if ping.or(gc).is_none() {
+pub(super) fn read_logs(ping: &[InputFile], gc: &[InputFile]) -> Result<Measurements, Error> {
+    if ping.is_empty() && gc.is_empty() {
         return Err(Error::invalid("there is no log").with_help("give `ping`, `gc`, or both"));
     }
-    Ok(Measurements {
-        pings: ping.map(|log| read_log(log, PingLog::read)).transpose()?,
-        pauses: gc.map(|log| read_log(log, PauseLog::read)).transpose()?,
-    })
+    Ok(Measurements { pings: read_log(ping, PingLog::read)?, pauses: read_log(gc, PauseLog::read)? })
 }
 
-fn read_log<T>(log: &InputFile, read: fn(&str, &str) -> Result<T, FileError>) -> Result<T, Error> {
-    read(file_name(&log.name), &log.text)
-        .map_err(|FileError { reason, help }| Error::invalid(reason).with_help(help))
+fn read_log<T: LogEntry>(
+    files: &[InputFile],
+    read: fn(&str, &str) -> Result<Log<T>, FileError>,
+) -> Result<Option<Log<T>>, Error> {
+    let parts = files.iter().map(|file| read(file_name(&file.name), &file.text)).collect::<Result<_, _>>();
+    Ok(Log::join(parts.map_err(|FileError { reason, help }| Error::invalid(reason).with_help(help))?))
 }

@@ -131,9 +131,9 @@ pub enum Request {
     /// let report = Session::new().answer(&Request::Incident {
     ///     scenario: ScenarioInput::built_in("kafka-consumer")?,
     ///     at: "03:02".to_owned(),
-    ///     gc: Some(InputFile::new("gc.log", log)),
+    ///     gc: vec![InputFile::new("gc.log", log)],
     ///     gc_start: None,
-    ///     ping: None,
+    ///     ping: Vec::new(),
     ///     ping_start: None,
     /// })?;
     /// assert!(report.answer.contains("a pause of 50 s"));
@@ -145,9 +145,11 @@ pub enum Request {
         /// The time of the alarm: `03:02`, or `2024-05-17 03:02:10 +02:00`. Date and time zone default to those of the logs.
         at: String,
         /// The output of `ping`, or probe durations from Prometheus.
-        ping: Option<InputFile>,
+        #[serde(default)]
+        ping: Vec<InputFile>,
         /// A log of Java's garbage collector, or pauses from Prometheus.
-        gc: Option<InputFile>,
+        #[serde(default)]
+        gc: Vec<InputFile>,
         /// The date and time of the first ping, if its log has none.
         ping_start: Option<String>,
         /// The same for the garbage collection log.
@@ -186,15 +188,17 @@ pub enum Request {
     /// ```
     /// # use hbsim::*;
     /// let ping = InputFile::new("ping.log", "64 bytes from 192.0.2.1: icmp_seq=1 ttl=57 time=12.4 ms");
-    /// let report = Session::new().answer(&Request::Measure { ping: Some(ping), gc: None, base: None })?;
+    /// let report = Session::new().answer(&Request::Measure { ping: vec![ping], gc: Vec::new(), base: None })?;
     /// assert!(report.to_text(false).contains("6.2ms"));
     /// # Ok::<(), Error>(())
     /// ```
     Measure {
         /// The output of `ping`, or probe durations from Prometheus.
-        ping: Option<InputFile>,
+        #[serde(default)]
+        ping: Vec<InputFile>,
         /// A log of Java's garbage collector, or pauses from Prometheus.
-        gc: Option<InputFile>,
+        #[serde(default)]
+        gc: Vec<InputFile>,
         /// The conditions that the logs are added to, like `--in`. The default is `zone`.
         base: Option<ConditionsInput>,
     },

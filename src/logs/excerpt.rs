@@ -2,7 +2,7 @@
 
 use super::measurements::{duration, replay};
 use super::timestamp::DAY;
-use super::{Log, LogEvent, Measurements, Ping, Position, Timestamp};
+use super::{Log, LogEntry, LogEvent, Measurements, Ping, Timestamp};
 use crate::error::Error;
 use crate::units::numbers::sort_by_number;
 use crate::units::range::TimeRange;
@@ -29,16 +29,15 @@ pub(crate) struct Excerpt {
 impl Measurements {
     /// Gives the logs a wall clock, if the time of their first line is known.
     pub(crate) fn set_starts(&mut self, of_pings: Option<Timestamp>, of_pauses: Option<Timestamp>) {
-        fn set<T>(log: Option<&mut Log<T>>, start: Option<Timestamp>, position: fn(&mut T) -> &mut Position) {
+        fn set<T: LogEntry>(log: Option<&mut Log<T>>, start: Option<Timestamp>) {
             let Some((log, start)) = log.zip(start) else { return };
-            log.entries
-                .iter_mut()
-                .map(position)
-                .for_each(|position| position.time = Some(start.plus(position.at)));
+            for position in log.entries.iter_mut().map(T::position) {
+                position.time = Some(start.plus(position.at));
+            }
             log.period = Some(TimeRange { from: start, until: start.plus(log.duration) });
         }
-        set(self.pings.as_mut(), of_pings, |ping| &mut ping.sent);
-        set(self.pauses.as_mut(), of_pauses, |pause| &mut pause.start);
+        set(self.pings.as_mut(), of_pings);
+        set(self.pauses.as_mut(), of_pauses);
     }
 
     /// The offset of the time zone in which the logs are written. `ping -D` has none.
@@ -48,18 +47,16 @@ impl Measurements {
     }
 
     /// The file and the period of each log.
-    fn periods(&self) -> Result<Vec<(&str, TimeRange<Timestamp>)>, Error> {
-        let pings = self.pings.iter().map(|log| (log.file.as_str(), log.period, "--ping-start"));
-        let pauses = self.pauses.iter().map(|log| (log.file.as_str(), log.period, "--gc-start"));
-        let with_period = |(file, period, option): (_, Option<_>, _)| {
+    fn periods(&self) -> Result<Vec<(String, TimeRange<Timestamp>)>, Error> {
+        let pings = self.pings.iter().map(|log| (log.name(), log.period, "--ping-start"));
+        let pauses = self.pauses.iter().map(|log| (log.name(), log.period, "--gc-start"));
+        let with_period = |(file, period, option): (String, Option<_>, _)| {
             let help =
                 format!("use the log of one machine, and give the time of its first line with {option}");
-            Ok((
-                file,
-                period.ok_or_else(|| {
-                    Error::invalid(format!("{file} has no dates, or several machines")).with_help(help)
-                })?,
-            ))
+            let error =
+                || Error::invalid(format!("{file} has no dates, or several machines")).with_help(help);
+            let period = period.ok_or_else(error)?;
+            Ok((file, period))
         };
         pings.chain(pauses).map(with_period).collect()
     }
@@ -108,9 +105,9 @@ impl Measurements {
                 let outage = log.outage(lost);
                 LogEvent { start: outage.start.plus(-earlier), length: outage.length + longer, ..outage }
             };
-            events.extend(log.losses().map(outage).chain(log.slow_replies(usize::MAX).0));
+            events.extend(log.losses().map(outage).chain(log.slow_replies(usize::MAX).0).chain(log.gaps()));
             if log.entries.iter().rev().take(2).all(|ping| ping.round_trip.is_none()) {
-                notes.push(format!("{} ends without a reply: the node may really have crashed.", log.file));
+                notes.push(format!("{} ends without a reply: the node may really have crashed.", log.name()));
             }
         }
         events.extend(self.pauses.iter().flat_map(|log| log.longest(usize::MAX)));

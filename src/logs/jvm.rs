@@ -1,7 +1,7 @@
 //! The logs of a Java virtual machine: unified logs (Java 9 or later) with any decorations, and those of Java 8.
 //!
-//! A pause is a garbage collection that stops the program, or a safepoint. Its line has the time at which it ended. Only
-//! the collections of Java 8 have the time at which they started.
+//! A pause is a garbage collection that stops the program, a safepoint, or a stall of one thread. Its line has the time
+//! at which it ended. Only the collections of Java 8 have the time at which they started.
 
 use super::{LoggedPause, PauseLog, Position, Timestamp, after, leading_duration, leading_number, sorted};
 use crate::error::printable;
@@ -26,6 +26,7 @@ pub(super) fn read(file: &str, text: &str) -> PauseLog {
         let message = reader.read_times(line);
         reader.read_safepoint(message);
         reader.read_collection(message);
+        reader.read_stall(message);
         reader.read_java_8_collection(message);
     }
     reader.discard_open_collection();
@@ -41,6 +42,7 @@ struct Reader {
     period: Option<TimeRange<Timestamp>>,
     collections: Vec<LoggedPause>,
     safepoints: Vec<LoggedPause>,
+    stalls: Vec<LoggedPause>,
     /// The name of the next safepoint. Java 9 to 12 write it in a line of its own.
     safepoint_name: Option<String>,
     /// A collection of Java 8 that has not ended yet, and the number of its open brackets.
@@ -128,6 +130,15 @@ impl Reader {
         Some(())
     }
 
+    /// Reads `Allocation Stall (worker-1) 120.123ms`. ZGC stops only this thread, but the next may be that of the heartbeats.
+    fn read_stall(&mut self, message: &str) -> Option<()> {
+        let stall = |cause| Some((cause, after(message, cause)?.strip_prefix(" (")?));
+        let (cause, rest) = stall("Allocation Stall").or_else(|| stall("Relocation Stall"))?;
+        let pause = self.ended_pause(rest.rsplit(") ").next().and_then(leading_duration), cause)?;
+        self.stalls.push(pause);
+        Some(())
+    }
+
     /// Reads `[Full GC (Ergonomics) [PSYoungGen: …], 1.25 secs]`, which can take several lines.
     fn read_java_8_collection(&mut self, message: &str) {
         // A collection can begin with another one. If that starts much later, the first one is incomplete.
@@ -174,13 +185,14 @@ impl Reader {
         if !self.has_times() {
             log.notes.push(format!("It has no times: a pause every {ASSUMED_GAP_SECONDS} s is assumed."));
             log.entries = if self.safepoints.is_empty() { self.collections } else { self.safepoints };
+            log.entries.extend(self.stalls);
             for pause in &mut log.entries {
                 pause.start.at = log.duration;
                 log.duration += pause.length + ASSUMED_GAP_SECONDS;
             }
             return log;
         }
-        let (mut pauses, mut end) = ([self.collections, self.safepoints].concat(), self.now.at);
+        let (mut pauses, mut end) = ([self.collections, self.safepoints, self.stalls].concat(), self.now.at);
         // The wall clock is preferred, because rotated logs may have been joined in any order.
         log.period = self.period.filter(|_| pauses.iter().all(|pause| pause.start.time.is_some()));
         if let Some(TimeRange { from: first, until: last }) = log.period {

@@ -7,7 +7,7 @@ use crate::units::time::Span;
 
 /// How many outages, and how many events of each other kind, fit into a conditions file. The longest ones are kept.
 const MAX_OUTAGES: usize = 5000;
-const MAX_EVENTS: usize = 2000;
+pub(super) const MAX_EVENTS: usize = 2000;
 /// How many events say where they are in their log. So many pauses are kept even if they are short.
 const DESCRIBED_EVENTS: usize = 100;
 const SHORT_PAUSE_SECONDS: f64 = 0.05;
@@ -26,14 +26,14 @@ pub(crate) struct Measurements {
 impl Measurements {
     /// The names of the logs.
     pub(crate) fn files(&self) -> String {
-        let files = self.pings.iter().map(|log| log.file.as_str());
-        files.chain(self.pauses.iter().map(|log| log.file.as_str())).collect::<Vec<_>>().join(" and ")
+        let names = self.pings.iter().map(Log::name).chain(self.pauses.iter().map(Log::name));
+        names.collect::<Vec<_>>().join(" and ")
     }
 
     /// For each log, what was read and what was skipped.
     pub(crate) fn summaries(&self) -> Vec<String> {
         fn text<T>(log: &Log<T>, summary: &str) -> String {
-            format!("{}: {summary} {}", log.file, log.notes.join(" ")).trim_end().to_owned()
+            format!("{}: {summary} {}", log.name(), log.notes.join(" ")).trim_end().to_owned()
         }
         let pings = self.pings.iter().map(|log| text(log, &log.summary()));
         pings.chain(self.pauses.iter().map(|log| text(log, &log.summary()))).collect()
@@ -93,15 +93,16 @@ impl Measurements {
             let (slow, latencies) = log.slow_replies(MAX_EVENTS);
             let (lossy, losses_in_periods): (Vec<_>, Vec<_>) =
                 log.lossy_periods().into_iter().take(MAX_EVENTS).unzip();
+            let gaps = log.gaps().into_iter().take(MAX_EVENTS).collect();
             let single_losses = other_losses - losses_in_periods.iter().sum::<usize>();
             // One more loss is counted, so that no result relies on every single heartbeat.
             let loss = precise_number(one_way_loss(single_losses + 1, log.round_trips().count()));
             text += &format!("latency = {}\n", distribution(&latencies));
             text += &format!("loss = {loss}\nsingle_losses = {single_losses}\n");
             replays.push((
-                log.file.clone(),
+                log.name(),
                 log.duration,
-                [outages, slow, lossy].map(with_few_sources).concat(),
+                [outages, slow, lossy, gaps].map(with_few_sources).concat(),
             ));
         } else {
             text += &base.network();
@@ -110,7 +111,7 @@ impl Measurements {
         if let Some(log) = &self.pauses {
             let long = log.entries.iter().filter(|pause| pause.length > SHORT_PAUSE_SECONDS).count();
             let pauses = log.longest(long.clamp(DESCRIBED_EVENTS, MAX_EVENTS));
-            replays.push((log.file.clone(), log.duration, with_few_sources(pauses)));
+            replays.push((log.name(), log.duration, with_few_sources(pauses)));
         }
         if let Some((start, duration)) = self.common_period() {
             let events = replays.into_iter().flat_map(|(_, _, events)| events);

@@ -1,6 +1,6 @@
 //! The pauses of a process.
 
-use super::{Log, LogEvent, Position, file_error, jvm, prometheus};
+use super::{Log, LogEntry, LogEvent, Position, file_error, go, histogram, jvm, prometheus};
 use crate::config::FileError;
 use crate::logs::ReplayKind;
 use crate::units::numbers::{short_duration, sort_by_number};
@@ -19,13 +19,27 @@ pub(crate) struct LoggedPause {
     pub cause: String,
 }
 
+impl LogEntry for LoggedPause {
+    fn position(&mut self) -> &mut Position {
+        &mut self.start
+    }
+}
+
 impl PauseLog {
-    /// Reads the log of a Java virtual machine, or the result of a Prometheus range query.
+    /// Reads a log of Java or Go, or metrics of Prometheus.
     pub(crate) fn read(file: &str, text: &str) -> Result<PauseLog, FileError> {
-        let log =
-            if prometheus::is_result(text) { prometheus::pauses(file, text)? } else { jvm::read(file, text) };
+        let log = if prometheus::is_result(text) {
+            prometheus::pauses(file, text)?
+        } else if histogram::is_scrape(text) {
+            histogram::read_scrape(file, text)?
+        } else if go::is_trace(text) {
+            go::read(file, text)
+        } else {
+            jvm::read(file, text)
+        };
         if log.entries.is_empty() {
-            let help = "start Java with -Xlog:gc*,safepoint:file=gc.log:time, or Java 8 with -Xloggc:gc.log";
+            let help = "start HotSpot with -Xlog:gc*,safepoint:file=gc.log:time (Java 8: -Xloggc:gc.log), or a Go program \
+                        with GODEBUG=gctrace=1; or save a histogram from /metrics";
             return Err(file_error(file, "holds no pauses", help));
         }
         Ok(log)

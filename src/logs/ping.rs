@@ -3,213 +3,122 @@
 //! A ping is lost if its sequence number has no reply, whatever other lines say about it. Windows has no sequence
 //! numbers and writes one line for each ping.
 
-use super::timestamp::DAY;
-use super::{Ping, PingLog, Position, Timestamp, after, file_error, leading_duration, leading_number};
+use std::net::IpAddr;
+
+use super::ping_series::{Entry, PingSeries, Refusal, Stamp, join_series};
+use super::{PingLog, after, leading_duration, leading_number};
 use crate::config::FileError;
-use crate::units::range::TimeRange;
 
-/// Sequence numbers start again at 0 after this many.
-const SEQUENCE_NUMBERS: i64 = 65_536;
-/// Lost pings need no line, so a damaged number could use all memory. A log may lose three days of pings in this way.
-const MAX_PINGS_WITHOUT_LINE: usize = 260_000;
-/// Later pings are skipped.
-const MAX_PINGS: usize = 10_000_000;
-/// Windows waits 4 s for a reply, and another second before the next ping.
-const SECONDS_PER_WINDOWS_LOSS: f64 = 5.0;
-
-/// Reads all pings. If `ping` was started several times, the parts follow each other without a gap.
+/// Reads all pings. If `ping` was started several times, the parts follow each other.
 pub(super) fn read(file: &str, text: &str) -> Result<PingLog, FileError> {
     let is_numbered = text.lines().any(|line| sequence_number(line).is_some());
-    let (mut log, mut session, mut damaged) = (PingLog::new(file), Session::default(), Vec::new());
+    let mut reader = Reader { is_numbered, ..Reader::default() };
     for (number, line) in (1..).zip(text.lines()) {
-        if line.starts_with('#') || line.contains("DUP!") {
-            continue;
-        }
-        let (sequence, round_trip) = (sequence_number(line), round_trip(line));
-        let is_heading = line.contains("PING ") && line.contains("bytes") || line.contains("PING6(");
-        if is_heading || sequence.is_some_and(|sequence| session.restarts_at(sequence)) {
-            std::mem::take(&mut session).append_to(&mut log);
-        }
-        let entry = Entry { round_trip, stamp: stamp(line), line: number, is_damaged: false };
-        if is_heading {
-            // Only Linux counts from 1. It has no colon after the address.
-            session.first_sequence = Some(i64::from(!line.contains("): ") && !line.contains("PING6(")));
-            session.has_heading = true;
-        } else if line.contains(" packets transmitted") {
-            session.add_statistics(line, number);
-        } else if round_trip.is_none() && is_reply(line) {
-            damaged.push(number);
-            // Without the next field, the sequence number may be incomplete.
-            if let Some(sequence) = sequence.filter(|_| line.contains(" ttl")) {
-                session.add(sequence, Entry { is_damaged: true, ..entry });
-            }
-        } else if let Some(sequence) = sequence {
-            session.add(sequence, entry);
-        } else if !is_numbered && (round_trip.is_some() || is_windows_error(line)) {
-            session.entries.push(entry);
-        }
-        let pings = log.entries.len() + session.entries.len();
-        if pings > number + MAX_PINGS_WITHOUT_LINE {
-            let reason = format!("has more than {MAX_PINGS_WITHOUT_LINE} lost pings up to line {number}");
-            return Err(file_error(
-                file,
-                &reason,
-                "check the numbers in this line, or leave out the time in which the host was down",
-            ));
-        }
-        if pings > MAX_PINGS {
-            log.notes.push(format!("Skipped everything after line {number}: there are too many pings."));
-            break;
-        }
+        reader.read_line(line, number).map_err(|refusal| refusal.at(file, number))?;
     }
-    session.append_to(&mut log);
-    let times = || log.entries.iter().filter_map(|ping| ping.sent.time);
-    log.period = times().next().zip(times().next_back()).map(|(from, until)| TimeRange { from, until });
-    log.note_damaged(&damaged);
+    reader.finish_command();
+    let mut log = join_series(file, with_loops_joined(reader.finished));
+    log.note_damaged(&reader.damaged);
     Ok(log)
 }
 
-/// The output of one `ping` command.
 #[derive(Default)]
-struct Session {
-    /// One for each sequence number.
-    entries: Vec<Entry>,
-    /// The sequence number of the first entry; `None` on Windows.
-    first_sequence: Option<i64>,
-    has_heading: bool,
-    /// The time between two pings, according to the statistics at the end.
-    interval: Option<f64>,
+struct Reader {
+    is_numbered: bool,
+    /// The output of the current `ping` command, and the address from which its replies come.
+    command: PingSeries,
+    address: Option<IpAddr>,
+    finished: Vec<PingSeries>,
+    finished_pings: usize,
+    damaged: Vec<usize>,
 }
 
-/// What the log says about one ping.
-#[derive(Clone, Copy, Default)]
-struct Entry {
-    round_trip: Option<f64>,
-    /// When the line was written.
-    stamp: Option<Stamp>,
-    line: usize,
-    /// Whether there is a reply whose time cannot be read.
-    is_damaged: bool,
-}
-
-/// The time at the start of a line.
-#[derive(Clone, Copy)]
-enum Stamp {
-    Date(Timestamp),
-    /// Seconds since midnight.
-    TimeOfDay(f64),
-}
-
-impl Session {
-    /// How far a sequence number is after the next expected one. It is negative for late replies.
-    fn distance_to(&self, sequence: i64) -> i64 {
-        let expected = self.first_sequence.unwrap_or(sequence) + self.entries.len() as i64;
-        (sequence - expected + SEQUENCE_NUMBERS / 2).rem_euclid(SEQUENCE_NUMBERS) - SEQUENCE_NUMBERS / 2
-    }
-
-    /// Whether this sequence number shows that `ping` was started again.
-    fn restarts_at(&self, sequence: i64) -> bool {
-        sequence <= 1 && !(-30..1000).contains(&self.distance_to(sequence))
-    }
-
-    fn add(&mut self, sequence: i64, entry: Entry) {
-        // A log may be an excerpt below its heading.
-        let distance = self.distance_to(sequence);
-        if self.entries.is_empty() && !(1..1000).contains(&distance) {
-            self.first_sequence = Some(sequence);
+impl Reader {
+    fn read_line(&mut self, line: &str, number: usize) -> Result<(), Refusal> {
+        if line.starts_with('#') || line.contains("DUP!") {
+            return Ok(());
         }
-        let Ok(index) = usize::try_from(self.entries.len() as i64 + self.distance_to(sequence)) else {
-            return;
-        };
-        self.add_losses_until(index + 1, entry.line);
-        if self.entries[index].round_trip.is_none() && (entry.round_trip.is_some() || entry.is_damaged) {
-            self.entries[index] = entry;
+        let (sequence, round_trip) = (sequence_number(line), round_trip(line));
+        let entry = Entry { round_trip, stamp: Stamp::of(line), line: number, is_damaged: false };
+        if line.contains("PING ") && line.contains("bytes") || line.contains("PING6(") {
+            self.finish_command();
+            // Only Linux counts from 1. It has no colon after the address.
+            self.command.first_sequence = Some(i64::from(!line.contains("): ") && !line.contains("PING6(")));
+            self.command.host = after(line, "PING ").and_then(first_word).unwrap_or_default().to_owned();
+        } else if line.contains(" packets transmitted") {
+            self.read_statistics(line, number);
+        } else if round_trip.is_none() && is_reply(line) {
+            self.damaged.push(number);
+            // Without the next field, the sequence number may be incomplete.
+            if let Some(sequence) = sequence.filter(|_| line.contains(" ttl")) {
+                self.command.add(sequence, Entry { is_damaged: true, ..entry })?;
+            }
+        } else if let Some(sequence) = sequence {
+            if self.command.restarts_at(sequence, &entry) {
+                self.finish_command();
+            }
+            self.check_address(line, &entry)?;
+            self.command.add(sequence, entry)?;
+        } else if !self.is_numbered && (round_trip.is_some() || is_windows_error(line)) {
+            self.check_address(line, &entry)?;
+            self.command.entries.push(entry);
         }
+        Refusal::check_size(self.finished_pings + self.command.entries.len(), number)
     }
 
-    fn add_losses_until(&mut self, count: usize, line: usize) {
-        self.entries.resize(count.max(self.entries.len()), Entry { line, ..Entry::default() });
+    /// The replies of one host would hide the outages of another one.
+    fn check_address(&mut self, line: &str, entry: &Entry) -> Result<(), Refusal> {
+        let mut words = line.split_whitespace().rev().filter(|_| entry.round_trip.is_some());
+        let address =
+            words.find_map(|word| word.trim_end_matches([':', ',']).trim_matches(['(', ')']).parse().ok());
+        match address {
+            Some(address) if *self.address.get_or_insert(address) != address => Err(Refusal::SecondHost),
+            _ => Ok(()),
+        }
     }
 
     /// Reads `5 packets transmitted, 3 received, 40% packet loss, time 4005ms`.
-    fn add_statistics(&mut self, line: &str, number: usize) -> Option<()> {
+    fn read_statistics(&mut self, line: &str, number: usize) -> Option<()> {
         let (before, rest) = line.split_once(" packets transmitted, ")?;
         let sent: usize = before.rsplit(' ').next()?.parse().ok()?;
         let total = after(rest, "time ").and_then(leading_duration).filter(|total| *total > 0.0 && sent > 1);
-        self.interval = total.map(|total| total / (sent - 1) as f64);
-        let replies = self.entries.iter().filter(|entry| entry.round_trip.is_some() || entry.is_damaged);
-        let is_complete = self.has_heading && replies.count() == leading_number(rest)?.0 as usize;
-        // One reply may still have been on its way when `ping` was stopped.
-        if is_complete && sent > self.entries.len() + 1 {
-            self.add_losses_until(sent.min(number + MAX_PINGS_WITHOUT_LINE + 1), number);
+        self.command.interval = total.map(|total| total / (sent - 1) as f64);
+        // In an excerpt, the losses can be anywhere.
+        if self.command.entries.iter().filter(|entry| entry.has_reply()).count()
+            == leading_number(rest)?.0 as usize
+        {
+            self.command.add_losses_until(sent, number);
         }
+        self.finish_command();
         Some(())
     }
 
-    /// The indices of the replies that have a time stamp, each with the time at which its ping was sent.
-    fn known_times(&self) -> Vec<(usize, f64)> {
-        let mut known: Vec<(usize, f64)> = Vec::new();
-        for (index, entry) in self.entries.iter().enumerate() {
-            let (Some(stamp), Some(round_trip)) = (entry.stamp, entry.round_trip) else { continue };
-            let received = match (stamp, known.last()) {
-                (Stamp::Date(time), _) => time.unix,
-                (Stamp::TimeOfDay(time), Some((_, last))) => time + libm::round((last - time) / DAY) * DAY,
-                (Stamp::TimeOfDay(time), None) => time,
-            };
-            known.push((index, received - round_trip));
-        }
-        known
+    fn finish_command(&mut self) {
+        let command = std::mem::take(&mut self.command);
+        self.address = None;
+        self.finished_pings += command.entries.len();
+        self.finished.extend(Some(command).filter(|command| !command.entries.is_empty()));
     }
+}
 
-    /// For each ping, the time until the next one. `None` if the log does not show it.
-    fn intervals(&self, known: &[(usize, f64)]) -> Option<Vec<f64>> {
-        let between = |from: &(usize, f64), to: &(usize, f64)| (to.1 - from.1) / (to.0 - from.0) as f64;
-        let mean = known.first().zip(known.last()).map(|(first, last)| between(first, last));
-        let mut intervals = vec![mean.filter(|mean| *mean > 0.0).or(self.interval)?; self.entries.len()];
-        // The mean remains where the clock was set back.
-        for pair in known.windows(2).filter(|pair| pair[0].1 <= pair[1].1 + 1.0) {
-            intervals[pair[0].0..pair[1].0].fill(between(&pair[0], &pair[1]).max(0.0));
-        }
-        Some(intervals)
+/// Joins the commands of a loop around `ping -c 1` to one series for each host.
+fn with_loops_joined(mut commands: Vec<PingSeries>) -> Vec<PingSeries> {
+    if commands.len() < 2 || commands.iter().any(|command| command.entries.len() > 1) {
+        return commands;
     }
+    commands.sort_by(|one, other| one.host.cmp(&other.host));
+    commands.dedup_by(|next, kept| {
+        if next.host == kept.host {
+            kept.entries.append(&mut next.entries);
+            kept.is_loop = true;
+        }
+        next.entries.is_empty()
+    });
+    commands
+}
 
-    /// The default intervals of `ping`, and a note about them.
-    fn assumed_intervals(&self) -> (Vec<f64>, &'static str) {
-        if self.first_sequence.is_some() {
-            return (vec![1.0; self.entries.len()], "It has no times: one ping a second is assumed.");
-        }
-        let interval =
-            |entry: &Entry| entry.round_trip.map_or(SECONDS_PER_WINDOWS_LOSS, |time| time.max(1.0));
-        let note = "It has no times: one ping a second is assumed, and 5 s for each lost one, as on Windows.";
-        (self.entries.iter().map(interval).collect(), note)
-    }
-
-    fn append_to(self, log: &mut PingLog) {
-        let known = self.known_times();
-        let intervals = self.intervals(&known).unwrap_or_else(|| {
-            let (intervals, note) = self.assumed_intervals();
-            if !intervals.is_empty() && !log.notes.iter().any(|other| other == note) {
-                log.notes.push(note.to_owned());
-            }
-            intervals
-        });
-        let sent_at = |entry: &Entry| match entry.stamp? {
-            Stamp::Date(time) => Some(time.plus(-entry.round_trip?)),
-            Stamp::TimeOfDay(_) => None,
-        };
-        let mut next_time = known.first().and_then(|(first, _)| {
-            Some(sent_at(&self.entries[*first])?.plus(-intervals[..*first].iter().sum::<f64>()))
-        });
-        for (entry, interval) in self.entries.iter().zip(intervals) {
-            let sent =
-                Position { at: log.duration, time: sent_at(entry).or(next_time), line: Some(entry.line) };
-            if !entry.is_damaged {
-                log.entries.push(Ping { sent, interval, round_trip: entry.round_trip });
-            }
-            next_time = sent.plus(interval).time;
-            log.duration += interval;
-        }
-    }
+fn first_word(text: &str) -> Option<&str> {
+    text.split_whitespace().next()
 }
 
 fn sequence_number(line: &str) -> Option<i64> {
@@ -235,19 +144,4 @@ fn is_reply(line: &str) -> bool {
 /// Windows reports a lost ping in a sentence, in any language. Its other lines have no full stop, or are indented.
 fn is_windows_error(line: &str) -> bool {
     line.trim_end().ends_with(['.', '。']) && !line.starts_with([' ', '(']) && !line.contains("PING ")
-}
-
-/// The time of `ping -D`, of `ping --apple-time`, or of a program such as `ts` or `date`.
-fn stamp(line: &str) -> Option<Stamp> {
-    let line = line.trim_start_matches('[');
-    if let Some((time, _)) = Timestamp::leading(line, 0.0) {
-        return Some(Stamp::Date(time));
-    }
-    // A clock with 12 hours would jump.
-    let mut words =
-        line.split_whitespace().take(4).filter(|_| !line.contains(" AM") && !line.contains(" PM"));
-    words.find_map(|word| {
-        let text = word.contains(':').then(|| format!("1970-01-01 {word}"))?;
-        Some(Stamp::TimeOfDay(Timestamp::leading(&text, 0.0)?.0.unix))
-    })
 }

@@ -1,4 +1,4 @@
-//! The JSON result of a Prometheus range query: probes of the blackbox exporter, or pauses from Micrometer.
+//! The JSON result of a Prometheus range query: probes of the blackbox exporter, pauses from Micrometer, or histograms.
 //!
 //! The series of several machines are joined, one after the other, as if one machine had been measured for longer.
 
@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use serde_json::Value;
 
+use super::histogram::Histograms;
 use super::{Log, LoggedPause, PauseLog, Ping, PingLog, Position, Timestamp, file_error, median, sorted};
 use crate::config::FileError;
 use crate::error::printable;
@@ -14,7 +15,7 @@ use crate::units::numbers::{counted, short_duration, sort_by_number};
 use crate::units::range::TimeRange;
 
 /// Labels that distinguish the series of one machine.
-const DETAIL_LABELS: [&str; 6] = ["__name__", "phase", "action", "cause", "gc", "quantile"];
+const DETAIL_LABELS: [&str; 7] = ["__name__", "phase", "action", "cause", "gc", "quantile", "le"];
 
 #[derive(Deserialize)]
 struct Series {
@@ -38,11 +39,16 @@ impl Series {
     }
 
     /// The times and values, without `NaN`.
-    fn samples(&self) -> impl Iterator<Item = (f64, f64)> {
+    fn counts(&self) -> impl Iterator<Item = (f64, f64)> {
         self.values.iter().filter_map(|(time, value)| {
             let value = value.as_f64().or_else(|| value.as_str()?.parse().ok())?;
-            ((0.0..1e9).contains(&value) && (0.0..1e10).contains(time)).then_some((*time, value))
+            ((0.0..1e18).contains(&value) && (0.0..1e10).contains(time)).then_some((*time, value))
         })
+    }
+
+    /// Those that can be seconds.
+    fn samples(&self) -> impl Iterator<Item = (f64, f64)> {
+        self.counts().filter(|(_, value)| *value < 1e9)
     }
 
     /// The time between two samples.
@@ -82,7 +88,7 @@ fn select<'a, T>(
     let Some(name) = names.iter().chain(&[""]).find(|name| usable().any(|series| series.name() == **name))
     else {
         return Err(file_error(
-            &log.file,
+            &log.name(),
             "holds no suitable series",
             &format!("query {}", names.join(" or ")),
         ));
@@ -103,7 +109,7 @@ fn select<'a, T>(
 }
 
 fn period_of(machine: &[&Series]) -> Option<TimeRange<Timestamp>> {
-    let times = sorted(machine.iter().flat_map(|series| series.samples()).map(|(time, _)| time));
+    let times = sorted(machine.iter().flat_map(|series| series.counts()).map(|(time, _)| time));
     let [from, until] = [times.first()?, times.last()?].map(|unix| Timestamp { unix: *unix, offset: 0.0 });
     Some(TimeRange { from, until })
 }
@@ -125,7 +131,7 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
         for (time, value) in series.samples() {
             let has_failed = failures.binary_search_by(|failure| failure.total_cmp(&time)).is_ok();
             let is_lost = has_failed || value == 0.0 || timeout.is_some_and(|timeout| value >= timeout);
-            let sent = Position { at: log.duration, time: Timestamp::from_unix(time), line: None };
+            let sent = Position { at: log.duration, time: Timestamp::from_unix(time), ..Position::default() };
             log.entries.push(Ping { sent, interval, round_trip: (!is_lost).then_some(value) });
             log.duration += interval;
         }
@@ -154,10 +160,33 @@ fn probe_timeout(series: &Series) -> Option<f64> {
     (timeout >= 1.0 && (longest - timeout).abs() < TOLERANCE_SECONDS).then_some(timeout - TOLERANCE_SECONDS)
 }
 
+/// By how much the counters of histograms have grown.
+fn histograms(file: &str, all: &[Series]) -> Result<Histograms, FileError> {
+    let (mut histograms, mut machines) = (Histograms::default(), BTreeMap::<_, Vec<&Series>>::new());
+    for series in all {
+        if series.name().is_empty() {
+            let help = "query the counters without rate() or sum(), such as etcd_disk_wal_fsync_duration_seconds_bucket";
+            return Err(file_error(file, "has buckets without a name", help));
+        }
+        let values: Vec<f64> = series.counts().map(|(_, value)| value).collect();
+        // A counter starts at zero after a restart.
+        let increases =
+            values.windows(2).map(|pair| if pair[1] < pair[0] { pair[1] } else { pair[1] - pair[0] });
+        histograms.add(series.name(), series.label("le"), increases.sum());
+        machines.entry(series.machine()).or_default().push(series);
+    }
+    let periods = machines.values().filter_map(|machine| period_of(machine));
+    histograms.seconds = periods.map(|period| period.until.unix - period.from.unix).sum();
+    Ok(histograms)
+}
+
 /// Reads each new maximum as a pause, or each increase of the sum.
 pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
     const SUM: &str = "jvm_gc_pause_seconds_sum";
     let (all, mut log) = (read_series(file, text)?, PauseLog::new(file));
+    if all.iter().any(|series| !series.label("le").is_empty()) {
+        return histograms(file, &all)?.to_pauses(file);
+    }
     let machines = select(&all, &["jvm_gc_pause_seconds_max", "jvm_gc_pause_seconds", SUM], &mut log)?;
     let (is_sum, step) = (machines[0][0].name() == SUM, machines[0][0].step());
     for machine in machines {
@@ -171,7 +200,7 @@ pub(super) fn pauses(file: &str, text: &str) -> Result<PauseLog, FileError> {
                 let length = if is_sum && value >= previous { value - previous } else { value };
                 if value != previous && length > 0.0 && !(is_sum && time == first.unix) {
                     let at = log.duration + step + time - first.unix;
-                    let end = Position { at, time: Timestamp::from_unix(time), line: None };
+                    let end = Position { at, time: Timestamp::from_unix(time), ..Position::default() };
                     log.entries.push(LoggedPause { start: end.plus(-length), length, cause: cause.clone() });
                 }
                 previous = value;

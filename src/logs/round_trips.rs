@@ -1,9 +1,9 @@
 //! What pings say about a network: latency, single losses, outages and slow replies.
 
-use super::{Log, LogEvent, Position, file_error, median, ping, prometheus, sorted};
+use super::{Log, LogEntry, LogEvent, Position, file_error, fping, median, ping, prometheus, sorted};
 use crate::config::FileError;
 use crate::logs::ReplayKind;
-use crate::units::numbers::{counted, short_duration};
+use crate::units::numbers::{counted, short_duration, sort_by_number};
 
 /// A reply is slow if it takes this much longer than the median.
 const SLOW_SECONDS: f64 = 0.05;
@@ -36,11 +36,19 @@ pub(crate) struct Ping {
     pub round_trip: Option<f64>,
 }
 
+impl LogEntry for Ping {
+    fn position(&mut self) -> &mut Position {
+        &mut self.sent
+    }
+}
+
 impl PingLog {
-    /// Reads the output of `ping`, or the result of a Prometheus range query.
+    /// Reads the output of `ping` or `fping`, or the result of a Prometheus range query.
     pub(crate) fn read(file: &str, text: &str) -> Result<PingLog, FileError> {
         let log = if prometheus::is_result(text) {
             prometheus::pings(file, text)?
+        } else if fping::is_output(text) {
+            fping::read(file, text)?
         } else {
             ping::read(file, text)?
         };
@@ -151,6 +159,18 @@ impl PingLog {
         (self.entries.iter().filter_map(event).collect(), times.into_iter().map(latency).collect())
     }
 
+    /// The times in which no ping was sent, as pauses: the machine may have been frozen. The longest one comes first.
+    pub(super) fn gaps(&self) -> Vec<LogEvent> {
+        let interval = self.interval();
+        let gap = |ping: &Ping| {
+            let is_gap = ping.interval > 2.0 * interval + ping.round_trip? + 1.0;
+            is_gap.then(|| self.event(ReplayKind::Pause, ping.sent, ping.interval, "no ping was sent"))
+        };
+        let mut gaps: Vec<LogEvent> = self.entries.iter().filter_map(gap).collect();
+        sort_by_number(&mut gaps, |gap| -gap.length);
+        gaps
+    }
+
     /// What the log contains, in a few sentences.
     pub(super) fn summary(&self) -> String {
         let lost: usize = self.losses().map(<[Ping]>::len).sum();
@@ -180,18 +200,11 @@ impl PingLog {
         )
     }
 
-    /// What the log may hide. Each sentence starts with a space.
+    /// What was assumed, and what the log may hide. Each sentence starts with a space.
     fn warnings(&self) -> String {
         let (interval, mut text) = (self.interval(), String::new());
-        let gaps = self
-            .entries
-            .iter()
-            .filter(|ping| ping.round_trip.is_some_and(|time| ping.interval > 2.0 * interval + time + 1.0));
-        if let Some(gap) = gaps.map(|ping| ping.interval).reduce(f64::max) {
-            text += &format!(
-                " Warning: no ping was sent for {}. That is not replayed; if the machine was paused, the timeout must be longer.",
-                short_duration(gap)
-            );
+        if let Some(gap) = self.gaps().first() {
+            text += &format!(" A gap of {} {} counts as a pause.", short_duration(gap.length), gap.source);
         }
         if interval >= COARSE_SECONDS && self.losses().any(|lost| lost.len() == 1) {
             text += &format!(

@@ -54,7 +54,7 @@ fn all_versions_of_ping_are_read() {
              92 bytes from 198.51.100.1: Destination Host Unreachable\n\
              00:00:03.008 64 bytes from 192.0.2.1: icmp_seq=2 ttl=57 time=8.000 ms\n\
              4 packets transmitted, 2 packets received, 50.0% packet loss\n",
-            "0:12 2:lost 4:8",
+            "0:12 2:lost 4:8 6:lost",
         ),
         (
             "PING a (192.0.2.1): 56 data bytes\n64 bytes from 192.0.2.1: seq=1 ttl=57 time=9 ms\n\
@@ -78,6 +78,92 @@ fn all_versions_of_ping_are_read() {
         (&(reply(1, 1) + "64 bytes from a: icmp_seq=2 ttl=9 ti\n" + &reply(3, 2)), "0:1 2:2"),
     ] {
         assert_eq!(pings(text), expected, "{text}");
+    }
+}
+
+#[test]
+fn all_versions_of_fping_are_read() {
+    for (text, expected) in [
+        (
+            "[1715930000.001] a : [0], 64 bytes, 1.00 ms (1.00 avg, 0% loss)\n\
+             [1715930000.013] b : [0], 64 bytes, 3.00 ms (3.00 avg, 0% loss)\n\
+             [1715930002.013] b : [1], 64 bytes, 3.00 ms (3.00 avg, 0% loss)\n\
+             [1715930002.500] a : [1], timed out (1.00 avg, 50% loss)\n\
+             [1715930004.002] a : [2], 64 bytes, 2.00 ms (1.50 avg, 33% loss)\n\
+             a : xmt/rcv/%loss = 3/2/33%, min/avg/max = 1.00/1.50/2.00\n",
+            "0:1 2:lost 4:2 6:3 8:3",
+        ),
+        (
+            "a : [0], 84 bytes, 1 ms (1 avg, 0% loss)\nbb : [0], 84 bytes, 2 ms (2 avg, 0% loss)\n\
+             a : [3], 84 bytes, 1 ms (1 avg, 50% loss)\n\na  : 1 - - 1\nbb : 2 - - -\n",
+            "0:1 1:lost 2:lost 3:1 4:2 5:lost 6:lost",
+        ),
+        ("a : 0.5 - 1.5\nb : 2 -\na : 3\n", "0:0.5 1:lost 2:1.5 3:3 4:2 5:lost"),
+    ] {
+        assert_eq!(pings(text), expected, "{text}");
+    }
+}
+
+/// The longest time for which the conditions of a log silence a node.
+fn longest_silence(text: &str) -> f64 {
+    let log = PingLog::read("log", text).expect("it can be read");
+    log.outages(9).0.iter().chain(&log.gaps()).map(|event| event.length).fold(0.0, f64::max)
+}
+
+#[test]
+fn no_silence_is_overlooked() {
+    let heading = |host: usize| format!("PING h{host} (192.0.2.1) 56(84) bytes of data.\n");
+    let stamped =
+        |second: usize, sequence| format!("[{}.001] {}", 1_715_930_000 + second, reply(sequence, 1));
+    let statistics =
+        |sent: usize, received: usize| format!("{sent} packets transmitted, {received} received\n");
+    let single = |host, reply: Option<String>| {
+        heading(host) + reply.as_deref().unwrap_or_default() + &statistics(1, reply.is_some().into())
+    };
+    let lines = |line: &dyn Fn(usize) -> String| (1..=100).map(line).collect::<String>();
+    let is_up = |number: usize| !(41..=46).contains(&number);
+    let burst = |number: usize| match is_up(number) {
+        true => heading(0) + &stamped(10 * number, 1) + &stamped(10 * number + 1, 2) + &statistics(2, 2),
+        false => heading(0) + &statistics(2, 0),
+    };
+    let slow_burst = |number: usize| burst(number).replace("[171593", "[17159").replace(".001]", "0.001]");
+    for (case, text, seconds) in [
+        ("ping -c 1 in a loop", lines(&|n| single(0, is_up(n).then(|| reply(1, 1)))), 67.0),
+        ("the same with times", lines(&|n| single(0, is_up(n).then(|| stamped(2 * n, 1)))), 14.0),
+        (
+            "a loop over two hosts",
+            lines(&|n| single(n % 2, (n % 2 == 0 || is_up(n)).then(|| reply(1, 1)))),
+            34.0,
+        ),
+        ("only the replies of a loop", lines(&|n| stamped(n + if n > 50 { 60 } else { 0 }, 1)), 61.0),
+        ("ping -c 2 in a loop", lines(&burst), 73.0),
+        ("the same with long waits", lines(&slow_burst), 690.0),
+        (
+            "more losses than half of all numbers",
+            lines(&|n| reply(n + if n > 50 { 33_000 } else { 0 }, 1)),
+            33_001.0,
+        ),
+        ("an outage at the start", heading(0) + &lines(&|n| reply(n + 2000, 1)), 2001.0),
+        ("an outage at the end", lines(&|n| reply(n, 1)) + &statistics(160, 100), 61.0),
+        ("a frozen machine", lines(&|n| stamped(n + if n > 50 { 60 } else { 0 }, n)), 61.0),
+        (
+            "one that loses a ping",
+            lines(&|n| if n > 50 { stamped(n + 60, n + 1) } else { stamped(n, n) }),
+            59.9,
+        ),
+    ] {
+        assert_eq!(rounded(longest_silence(&text)), rounded(seconds), "{case}");
+    }
+}
+
+#[test]
+fn a_line_that_could_hide_a_silence_is_refused_with_its_number() {
+    for (second_line, reason) in [
+        (reply(5001, 1).replace("192.0.2.1", "192.0.2.2"), "log has a reply of a second host in line 2"),
+        (reply(5000, 1), "log has a sequence number in line 2 that does not fit the lines before it"),
+        (reply(3000, 1), "log has a sequence number in line 2 that does not fit the lines before it"),
+    ] {
+        assert_eq!(PingLog::read("log", &(reply(5000, 1) + &second_line)).expect_err(reason).reason, reason);
     }
 }
 
@@ -117,6 +203,16 @@ fn each_pause_is_read_once() {
         (
             "[90.0s] GC(1) y: Pause Mark End 1.0ms\n[0.0s] Using G1\n[5.0s] GC(0) Pause Full 1.0ms",
             "0+0.001 Pause Mark End, 6+0.001 Pause Full",
+        ),
+        (
+            "[1.0s] GC(1) Pause Mark Start 1.0ms\n[20.0s] Allocation Stall (worker (1)) 12000.000ms\n\
+             [20.0s] Allocation Stall (main) 11000.000ms\n[21.0s] GC(1) Y: Allocation Stalls:  0  2  0  0",
+            "0+0.001 Pause Mark Start, 7.001+12 Allocation Stall",
+        ),
+        (
+            "starting\ngc 1 @2.000s 0%: 3+500+7 ms clock, 6+0/0.11/0.23+14 ms cpu, 4->4->4 MB, 4 MB goal, 2 P\n\
+             gc 1 @1.000s 9%: 2000+10+1 ms clock, 4000+0/1/1+2 ms cpu, 4->4->4 MB, 4 MB goal, 2 P (forced)",
+            "0+0.003 sweep termination, 0.503+0.007 mark termination, 1+2 sweep termination, 3.01+0.001 mark termination",
         ),
         ("GC(0) Pause Young 5,000ms\r\nGC(1) Pause Full 1.5s", "0+0.005 Pause Young, 10.005+1.5 Pause Full"),
         (
@@ -159,6 +255,62 @@ fn range_queries_are_read() {
     ] {
         assert_eq!(pauses(&response(&[(name, "", values)])), expected);
     }
+}
+
+#[test]
+fn each_observation_of_a_histogram_is_a_pause_as_long_as_its_bucket_allows() {
+    let buckets =
+        "# TYPE a_seconds histogram\na_seconds_bucket{le=\"1\"} 2\na_seconds_bucket{b=\"c\",le=\"4\"} 3e0\n";
+    let uptime = "process_uptime_seconds 600\n";
+    let of_go = "process_start_time_seconds 1.7159e+09\ngo_memstats_last_gc_time_seconds 1.7159006e+09\n";
+    let series = |limit, values: [u32; 3]| {
+        let values: Vec<(u32, u32)> = (1_715_930_000..).step_by(300).zip(values).collect();
+        serde_json::json!({ "metric": { "__name__": "a_seconds_bucket", "le": limit }, "values": values })
+    };
+    for (text, expected) in [
+        (format!("{buckets}{uptime}"), "0+1 300+1 300+4"),
+        (format!("{buckets}{of_go}"), "0+1 300+1 300+4"),
+        (serde_json::json!([series("1", [7, 8, 1]), series("4", [9, 11, 1])]).to_string(), "0+1 300+1 300+4"),
+        (
+            format!("{buckets}{uptime}a_seconds_bucket{{le=\"+Inf\"}} 4\na_seconds_sum 31"),
+            "0+1 200+4 300+1 400+30",
+        ),
+        (format!("{buckets}{uptime}a_seconds_count 4"), "0+1 200+4 300+1 400+3600"),
+    ] {
+        let mut found: Vec<String> =
+            pauses(&text).split(", ").map(|pause| pause.replace(" a_seconds", "")).collect();
+        found.sort();
+        assert_eq!(found.join(" "), expected, "{text}");
+    }
+    for (text, reason) in [
+        (buckets.to_owned(), "log does not say how much time its histogram covers"),
+        (format!("{buckets}{uptime}b_seconds_bucket{{le=\"1\"}} 2"), "log has no histogram of pauses"),
+        (
+            format!("{buckets}{uptime}a_seconds_bucket{{le=\"8\"}} 1"),
+            "log has buckets of a_seconds that do not add up",
+        ),
+        (format!("{buckets}{uptime}a_seconds_bucket{{le=\"8\"}}"), "log has no count in line 5"),
+    ] {
+        assert_eq!(PauseLog::read("log", &text).expect_err(reason).reason, reason);
+    }
+}
+
+#[test]
+fn rotated_logs_follow_each_other_and_keep_their_line_numbers() {
+    let part = |file, start: u64, pause: u32| {
+        let text = format!("[{start}000ms] Using G1\n[{}000ms] GC(0) Pause Full {pause}s", start + 100);
+        PauseLog::read(file, &text).expect("it has a pause")
+    };
+    let log =
+        Log::join(vec![part("gc.log", 1_715_930_100, 9), part("gc.log.1", 1_715_930_000, 2)]).expect("a log");
+    assert_eq!(log.name(), "gc.log.1 (and 1 more file)");
+    assert_eq!(
+        log.summary(),
+        "2 pauses in 3.33 min. Longest pause: 9 s at 07:16:31 UTC (Pause Full, gc.log line 2)."
+    );
+    assert!(log.period.is_some() && log.notes.len() == 1);
+    let machines = Log::join(vec![part("a", 1_715_930_000, 9), part("b", 1_715_930_000, 2)]).expect("a log");
+    assert_eq!((machines.duration, machines.period.is_some()), (200.0, false));
 }
 
 #[test]

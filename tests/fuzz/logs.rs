@@ -10,7 +10,8 @@ const SCENARIO: &str =
 
 libfuzzer_sys::fuzz_target!(|text: &str| {
     let log = InputFile::new("fuzz.log", text);
-    for (ping, gc) in [(Some(&log), None), (None, Some(&log)), (Some(&log), Some(&log))] {
+    let logs = [log.clone(), log];
+    for (ping, gc) in [(&logs[..1], &logs[..0]), (&logs[..0], &logs[..1]), (&logs[..], &logs[..])] {
         let Ok(conditions) = ConditionsInput::from_logs(ping, gc, None) else { continue };
         let scenario = ScenarioInput { replications: Some(1), ..ScenarioInput::new("small", SCENARIO) };
         let measured = ScenarioInput { conditions: Some(conditions), ..scenario.clone() };
@@ -18,8 +19,8 @@ libfuzzer_sys::fuzz_target!(|text: &str| {
         show(small_session().answer(&Request::Incident {
             scenario,
             at: "03:02".to_owned(),
-            ping: ping.cloned(),
-            gc: gc.cloned(),
+            ping: ping.to_vec(),
+            gc: gc.to_vec(),
             ping_start: None,
             gc_start: None,
         }));

@@ -1,6 +1,10 @@
 //! `--in`, `--ping`, `--gc` and `hbsim measure`.
 
 use std::fs;
+use std::io::Write;
+
+use flate2::Compression;
+use flate2::write::GzEncoder;
 
 use crate::program::{hbsim, hbsim_ok, hbsim_with_input, scratch, utf8};
 
@@ -67,6 +71,22 @@ fn measured_conditions_say_what_they_rest_on() {
         assert_eq!(file["estimated"].as_bool(), Some(estimated), "{about}");
         assert_eq!(file["loss"].as_float(), Some(loss), "{about}");
     }
+}
+
+#[test]
+fn several_and_gzipped_logs_are_read() {
+    let (folder, text) = (scratch("several-logs"), fs::read(LOGS[3]).expect("the log"));
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+    encoder.write_all(&text).expect("it is in memory");
+    let (packed, file) = (encoder.finish().expect("it is in memory"), folder.join("gc.log.1.gz"));
+    fs::write(&file, &packed).expect("it can be written");
+    for files in [&[LOGS[3], utf8(&file)][..], &[LOGS[3], "--gc", utf8(&file)]] {
+        let notes = hbsim_ok(&[&["measure", "--gc"], files].concat()).stderr;
+        assert!(notes.starts_with("gc.log (and 1 more file): 236 pauses in 34.2 min."), "{notes}");
+    }
+    fs::write(&file, &packed[..packed.len() / 2]).expect("it can be written");
+    let truncated = hbsim(&["measure", "--gc", utf8(&file)]);
+    assert!(truncated.code == Some(2) && truncated.stderr.contains("cannot read"), "{}", truncated.stderr);
 }
 
 #[test]
