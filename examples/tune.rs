@@ -1,4 +1,4 @@
-//! Prints the same as `hbsim tune kafka-consumer --detect '< 1m' --false-positives '< 1/month'`.
+//! Prints the same as `hbsim tune kafka-consumer --detect '< 40s' --false-positives '< 1/month'`.
 
 use hbsim::{Error, Request, ScenarioInput, Session};
 
@@ -6,8 +6,10 @@ use hbsim::{Error, Request, ScenarioInput, Session};
 fn main() -> Result<(), Error> {
     let request = Request::Tune {
         scenario: ScenarioInput::built_in("kafka-consumer")?,
-        detect: Some("< 1m".parse()?),
+        detect: Some("< 40s".parse()?),
         false_positives: Some("< 1/month".parse()?),
+        survive: None,
+        messages: None,
         over: Vec::new(),
     };
     print!("{}", Session::new().answer(&request)?);

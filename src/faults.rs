@@ -9,6 +9,7 @@
 
 mod duration;
 mod monitor_lease;
+mod recurrence;
 mod schedule;
 mod selector;
 #[cfg(test)]
@@ -25,6 +26,7 @@ use crate::logs::ReplayKind;
 use crate::units::time::{Span, Time};
 pub(crate) use crash::CrashProfile;
 pub(crate) use monitor_lease::apply_monitor_lease;
+pub(crate) use recurrence::Recurrence;
 pub(crate) use schedule::FaultSchedule;
 pub(crate) use selector::{NodeSet, Target};
 pub(crate) use timing::{FaultTiming, StartTimes};

@@ -13,21 +13,21 @@ pub use crate::engine::simulation::EngineOutput;
 pub use crate::engine::traits::Latency;
 pub use crate::faults::FaultConfig;
 pub use crate::latencies::DistributionKind;
-pub use crate::metrics::{Estimates, IntervalMethod, RunRecord};
+pub use crate::metrics::{Estimates, IntervalMethod, LongTermRate, RunRecord};
 pub use crate::output::ComparedScenario;
 pub use crate::report::chart::{
     AxisUnit, BandPoint, CategoryAxis, Chart, ConditionPeriod, Curve, Drawing, ErrorBar, HeatmapCell, Lane,
     NodeCondition, NumberAxis, OpinionPeriod, ScatterPoint, StackedBar, VerticalLine,
 };
 pub use crate::report::{Block, ReportTable, Section};
-pub use crate::runner::{Journal, ScenarioRunner, encode_block, is_plausible, run_together};
+pub use crate::runner::{Journal, ScenarioRunner, encode_block, is_plausible, run_together, sample_together};
 pub use crate::scenario::{Scenario, built_in};
+pub use crate::statistics::Bounds;
 pub use crate::statistics::ComparisonEstimate;
 pub use crate::statistics::special::clopper_pearson;
 pub use crate::storage::StoredResults;
 pub use crate::sweep::Sweep;
 pub use crate::theory::{PredictedValue, Prediction, wrong_opinions_per_pair_day};
 pub use crate::topologies::TopologyConfig;
-pub use crate::tuning::Bounds;
 pub use crate::units::numbers::{round_to_two_digits, short_number};
 pub use crate::units::range::MinMax;

@@ -103,5 +103,5 @@ pub use output::Summary;
 pub use report::{Remark, Report};
 pub use runner::PrecisionGoal;
 pub use statistics::{Estimate, Interval};
-pub use tuning::{DetectionGoal, FalsePositivesGoal};
+pub use tuning::{DetectionGoal, FalsePositivesGoal, MessagesGoal};
 pub use units::time::{Span, Time};

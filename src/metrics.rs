@@ -8,6 +8,7 @@
 
 mod comparison;
 mod formula;
+mod long_term;
 mod metric;
 mod run_record;
 
@@ -16,6 +17,8 @@ pub(crate) use comparison::{
     MetricDifference, NoIntervalReason, RunContributions, ScenarioMetrics, metric_differences,
 };
 pub(crate) use formula::{CrashDuration, CrashDurations, DetectedBy, MetricFormula, Statistic};
+pub use long_term::LongTermRate;
+pub(crate) use long_term::{RateCause, Survival};
 pub use metric::Metric;
 pub use run_record::RunRecord;
 pub(crate) use run_record::{PossibleEvents, RunSink};
@@ -32,7 +35,8 @@ impl Estimates {
     pub fn of(records: &[RunRecord]) -> Estimates {
         let samples = CrashDurations::of(records);
         let estimate = |metric: &Metric| {
-            metric.applies_to(records).then(|| metric.formula().estimate(records, &samples)).flatten()
+            let counted = || metric.formula().estimate(records, &samples);
+            metric.applies_to(records).then(|| metric.sampled(records).or_else(counted)).flatten()
         };
         Estimates(Metric::ALL.iter().map(estimate).collect())
     }

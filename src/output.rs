@@ -7,6 +7,7 @@ mod comparison;
 mod conditions;
 mod expectations;
 mod explanation;
+mod long_term;
 mod pareto;
 mod portable_scenario;
 mod predictions;
@@ -23,7 +24,7 @@ mod why;
 
 pub use comparison::ComparedScenario;
 pub(crate) use comparison::{comparison_report, differences_table};
-pub(crate) use conditions::conditions_notes;
+pub(crate) use conditions::{RateChange, conditions_notes};
 pub(crate) use expectations::check_expectation;
 pub(crate) use explanation::Explanation;
 pub(crate) use portable_scenario::write_scenario;

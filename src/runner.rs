@@ -10,6 +10,7 @@ mod plan;
 mod plausibility;
 mod precision;
 mod run;
+mod sampling;
 mod shard;
 
 pub(crate) use cell_result::CellResult;
@@ -24,4 +25,6 @@ pub use precision::PrecisionGoal;
 pub(crate) use run::MAX_TOGETHER;
 pub use run::ScenarioRunner;
 pub use run::run_together;
+pub use sampling::sample_together;
+pub(crate) use sampling::{Effort, FaultSampler};
 pub(crate) use shard::Shard;

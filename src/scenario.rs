@@ -33,7 +33,7 @@ use crate::faults::{FaultConfig, FaultReadContext};
 use crate::topologies::{TopologyConfig, TopologyModel};
 use crate::units::time::Span;
 pub(crate) use cluster_size::cluster_size_setting;
-pub(crate) use conditions::{Conditions, use_conditions, use_conditions_file};
+pub(crate) use conditions::{Conditions, use_conditions_file};
 pub(crate) use expectations::Expectation;
 pub(crate) use network::{DeliveryConfig, NetworkConfig};
 pub(crate) use parameters::{Parameter, ParameterRole, Rule};

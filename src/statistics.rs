@@ -8,6 +8,7 @@
 //! | How large is it on average?                | [`mean`]                     |
 //! | What is the share, or the average per unit? | [`ratio`]                   |
 //! | How often does a rare event happen?        | [`rate()`], [`count`]        |
+//! | What is the sum of classes with known weights? | [`weighted_sum()`] |
 //! | What do 99 % of the cases not exceed?      | [`PooledSamples`], [`quantile`] |
 //! | How much do two scenarios differ?          | [`compare_paired`], [`compare_unpaired`], [`compare_rates`] |
 //! | … if only their intervals are known?       | [`interval_difference`], [`interval_ratio`] |
@@ -32,6 +33,7 @@ mod paired_difference;
 mod poisson;
 mod quantiles;
 pub(crate) mod special;
+mod weighted_sum;
 
 pub(crate) use difference::{interval_difference, interval_ratio};
 pub(crate) use means::{mean, ratio};
@@ -41,6 +43,7 @@ pub(crate) use paired_difference::{
 };
 pub(crate) use poisson::{count, expected_total_interval, rate};
 pub(crate) use quantiles::{PooledSamples, observations_to_bound, quantile};
+pub(crate) use weighted_sum::{WeightedSamples, weighted_sum};
 
 /// A value with its 95 % interval.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -59,6 +62,41 @@ pub struct Interval {
     pub low: f64,
     /// The upper limit; `f64::INFINITY` if unknown.
     pub high: f64,
+}
+
+/// A value with the limits of its uncertainty. A goal is met only if `high` meets it.
+#[derive(Clone, Copy, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
+pub struct Bounds {
+    /// The lower limit.
+    pub low: f64,
+    /// The estimate.
+    pub value: f64,
+    /// The upper limit; infinite if there is none.
+    pub high: f64,
+}
+
+impl Bounds {
+    /// The same in another unit.
+    pub fn times(self, factor: f64) -> Bounds {
+        Bounds { low: self.low * factor, value: self.value * factor, high: self.high * factor }
+    }
+}
+
+impl From<Option<Estimate>> for Bounds {
+    fn from(estimate: Option<Estimate>) -> Bounds {
+        let interval = estimate.and_then(|estimate| estimate.interval);
+        Bounds {
+            low: interval.map_or(0.0, |interval| interval.low.max(0.0)),
+            value: estimate.map_or(f64::INFINITY, |estimate| estimate.value),
+            high: interval.map_or(f64::INFINITY, |interval| interval.high),
+        }
+    }
+}
+
+impl From<Bounds> for Estimate {
+    fn from(Bounds { low, value, high }: Bounds) -> Estimate {
+        Estimate { value, interval: Some(Interval { low, high }) }
+    }
 }
 
 /// The probability that a two-sided 95 % interval leaves out on each side.

@@ -4,7 +4,8 @@
     tests/replay_recommendations.py target/release/hbsim [FOLDER FOR THE LOGS]
 
 It shares no code with hbsim and never reads the logs: it sends heartbeats through the true events in many phases.
-A recommendation must meet both goals, and must not need many more heartbeats than the cheapest setting that does.
+A recommendation must meet both goals, and its upper limit must not be far below the true rate. It must not shorten
+the interval more than the goals require.
 """
 
 import json
@@ -19,6 +20,10 @@ from pathlib import Path
 NODES, MONTH = 60, 30 * 86400
 PING_INTERVAL, LATENCY = 1.014, 0.0004
 PHASES = 100
+# The intervals that hbsim tries for the scenario, and the share of the detection goal that it leaves unused.
+INTERVALS, MARGIN = (5, 2.5, 1, 0.5, 0.25, 0.1), 0.05
+# hbsim shows no lower rate per month.
+NEGLIGIBLE = 0.001
 
 
 @dataclass
@@ -30,7 +35,6 @@ class Case:
     loss: float = 0.0005
     events: tuple = ()
     seconds: int = 43200
-    max_cost: float = 1.35
 
     def arrival(self, sent):
         """When a message arrives, and with which probability."""
@@ -59,8 +63,7 @@ CASES = [
     Case("three outages", 15, events=[("outage", start, 9, 0) for start in (5000, 21000, 38000)]),
     Case("an outage that is too long", 10, events=[("outage", 9000, 14, 0)]),
     Case("a flapping link", 20, events=[("outage", 9000 + 5 * number, 4, 0) for number in range(3)]),
-    # Pings that are lost in a row by chance look like outages, and a log does not show their direction.
-    Case("five lossy minutes", 15, events=[("loss", 9000, 300, 0.1)], max_cost=2),
+    Case("five lossy minutes", 15, events=[("loss", 9000, 300, 0.1)]),
     Case("slow replies", 8, events=[("latency", 9000, 20, 2.85)]),
     Case("hourly pauses", 10, events=[("pause", 1000 + 3600 * hour, 2 + hour / 6, 0) for hour in range(12)]),
     Case("one long pause", 20, events=[("pause", 30000, 12, 0)]),
@@ -120,9 +123,10 @@ def meets_goals(case, interval, timeout):
     return p99 < case.detect and false_positives(case, interval, timeout) < 1
 
 
-def cheapest_interval(case):
-    intervals = (case.detect / 2 * 0.98**step for step in range(150))
-    return next((interval for interval in intervals if meets_goals(case, interval, case.detect)), None)
+def is_clearly_enough(case, interval):
+    """A log shows its events only roughly, so hbsim may reject an interval that just meets the goals."""
+    timeout = (1 - MARGIN) * case.detect
+    return timeout >= 3 * interval and false_positives(case, interval, timeout) < 0.1
 
 
 def check(hbsim, case, folder):
@@ -131,19 +135,23 @@ def check(hbsim, case, folder):
     ping.write_text(ping_log(case, chance))
     gc.write_text(gc_log(case, chance))
     goals = ["--detect", f"< {case.detect}s", "--false-positives", "< 1/month"]
-    command = [hbsim, "tune", "first", "--nodes", str(NODES), "--ping", ping, "--gc", gc, *goals, "--format", "json"]
+    logs = ["--in", "quiet", "--ping", ping, "--gc", gc]
+    command = [hbsim, "tune", "first", "--nodes", str(NODES), *logs, *goals, "--format", "json"]
     result = subprocess.run(command, stdout=subprocess.PIPE, check=False)
-    recommendation, cheapest = json.loads(result.stdout)["recommendation"], cheapest_interval(case)
+    recommendation = json.loads(result.stdout)["recommendation"]
     if recommendation is None:
-        is_right, text = cheapest is None and result.returncode == 1, "no setting"
+        is_possible = any(meets_goals(case, interval, case.detect) for interval in INTERVALS)
+        is_right, text = not is_possible and result.returncode == 1, "no setting"
     else:
         interval, timeout = (float(recommendation[key].rstrip("s")) for key in ("interval", "timeout"))
-        cost = (cheapest or interval) / interval
-        is_right = meets_goals(case, interval, timeout) and cost <= case.max_cost and result.returncode == 0
-        text = (
-            f"{interval} s / {timeout} s: {false_positives(case, interval, timeout):.2g} a month "
-            f"(hbsim: {recommendation['false_positives']['value']:.2g}), {cost:.2f} times the fewest heartbeats"
+        truth, upper_limit = false_positives(case, interval, timeout), recommendation["false_positives"]["high"]
+        is_right = (
+            result.returncode == 0
+            and meets_goals(case, interval, timeout)
+            and not any(is_clearly_enough(case, longer) for longer in INTERVALS if longer > interval)
+            and (upper_limit >= truth / 2 or truth < NEGLIGIBLE)
         )
+        text = f"{interval} s / {timeout} s: {truth:.2g} a month (hbsim: at most {upper_limit:.2g})"
     print(f"{'ok   ' if is_right else 'WRONG'} {case.name:27} {text}")
     return is_right
 

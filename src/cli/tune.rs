@@ -1,27 +1,36 @@
-//! `hbsim tune`: recommends an interval and a timeout.
+//! `hbsim tune`: reviews an interval and a timeout, and recommends others.
 
 use clap::Args;
 
 use super::experiment::ExperimentOptions;
-use super::inputs::ScenarioArguments;
+use super::inputs::{ScenarioArguments, parse_time};
 use super::printing::Status;
 use crate::commands::{Job, Request};
 use crate::config::Assignment;
 use crate::error::Error;
 use crate::sweep::split_axes;
-use crate::tuning::{DetectionGoal, FalsePositivesGoal};
+use crate::tuning::{DetectionGoal, FalsePositivesGoal, MessagesGoal};
+use crate::units::time::Span;
 
 #[derive(Debug, Args)]
-#[command(after_help = "Without --in, --ping or --gc, settings are judged in a cloud zone.")]
+#[command(
+    after_help = "Without goals, the current settings are reviewed. Without --in, they are judged in a cloud zone."
+)]
 pub(super) struct TuneArguments {
     #[command(flatten)]
     scenario: ScenarioArguments,
     /// How soon a crash must be detected: '< 30s' (in 99 % of the cases), 'mean < 5s', 'never later than 1m'
-    #[arg(long, value_name = "GOAL", required_unless_present = "false_positives")]
+    #[arg(long, value_name = "GOAL")]
     detect: Option<DetectionGoal>,
     /// How often a living node may be declared dead: '< 1/month' in the whole cluster, '< 0.1/node-year'
     #[arg(long, value_name = "GOAL")]
     false_positives: Option<FalsePositivesGoal>,
+    /// A pause or an outage of one node that lasts this long must cause no false positive: 60s
+    #[arg(long, value_name = "TIME", value_parser = parse_time)]
+    survive: Option<Span>,
+    /// How many messages the cluster may send: '< 100/s'. Only this goal makes the interval longer
+    #[arg(long, value_name = "GOAL")]
+    messages: Option<MessagesGoal>,
     /// Only try these intervals or timeouts: topology.interval=1s..5s, detector.misses=2,3,5; can be repeated
     #[arg(long, value_name = "KEY=VALUES")]
     over: Vec<String>,
@@ -35,6 +44,8 @@ pub(super) fn tune(arguments: &TuneArguments) -> Result<Status, Error> {
         scenario: arguments.scenario.read()?,
         detect: arguments.detect,
         false_positives: arguments.false_positives,
+        survive: arguments.survive,
+        messages: arguments.messages,
         over: over.map(|choice| Assignment::parse("--over", &choice)).collect::<Result<_, _>>()?,
     })?;
     arguments.options.execute(&job)

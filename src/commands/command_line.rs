@@ -18,12 +18,14 @@ pub(super) fn command_and_options(request: &Request) -> Option<(&'static str, Ve
             vec![option("--sweep", axes), option("--where", filters), option("--precision", precision)],
         ),
         Request::Compare { scenarios: _, sources: _ } => ("compare", Vec::new()),
-        Request::Tune { scenario: _, detect, false_positives, over } => (
+        Request::Tune { scenario: _, detect, false_positives, survive, messages, over } => (
             "tune",
             vec![
                 option("--over", over),
                 option("--detect", detect),
                 option("--false-positives", false_positives),
+                option("--survive", survive),
+                option("--messages", messages),
             ],
         ),
         _ => return None,

@@ -2,13 +2,17 @@
 
 use std::sync::Arc;
 
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
 use super::Session;
 use crate::engine::control::RunControl;
 use crate::error::{Error, ErrorKind, printable};
 use crate::files::{Manifest, ResultsFolder};
 use crate::metrics::RunSink;
 use crate::report::{DataFormat, Remark};
-use crate::runner::{CellResult, Journal, Plan, PrecisionGoal, Runner};
+use crate::runner::{CellResult, Journal, Plan, PrecisionGoal, RunId, Runner};
+use crate::scenario::Scenario;
 use crate::units::time::Span;
 
 /// The runs of one experiment, and what to make of them. By default, everything stays in memory.
@@ -81,8 +85,7 @@ impl Execution {
         runner.threads = self.session.threads_for(runner.plan, !self.journal.is_on_disk())?;
         runner.by_run = self.budget.is_some();
         self.threads = self.threads.max(runner.threads);
-        let budget = self.budget.clone();
-        let control = self.control.until(move || budget.as_ref().is_some_and(|budget| (budget.is_over)()));
+        let control = self.control_within_budget();
         match runner.run(&mut self.journal, &control, sinks) {
             Err(error) if error.kind() == ErrorKind::Interrupted => {
                 self.is_partial = true;
@@ -90,6 +93,32 @@ impl Execution {
             }
             result => result,
         }
+    }
+
+    /// Samples faults of a scenario, unless the result is stored under this `id`.
+    pub(super) fn sample<T: Serialize + DeserializeOwned>(
+        &mut self,
+        id: RunId,
+        scenario: &Scenario,
+        simulate: impl FnOnce(&RunControl) -> Result<T, Error>,
+    ) -> Result<T, Error> {
+        if let Some(result) = self.journal.other_result(id)? {
+            return Ok(result);
+        }
+        if self.is_read_only {
+            return Err(self.no_results());
+        }
+        self.session.control_single_runs(scenario, 0)?;
+        let result = simulate(&self.control_within_budget());
+        self.check_interrupted()?;
+        let result = result.map_err(|_| self.no_results())?;
+        self.journal.add(id, &result)?;
+        Ok(result)
+    }
+
+    fn control_within_budget(&self) -> RunControl {
+        let budget = self.budget.clone();
+        self.control.until(move || budget.as_ref().is_some_and(|budget| (budget.is_over)()))
     }
 
     /// The runs of a cell.

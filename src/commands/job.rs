@@ -37,8 +37,13 @@ impl Job {
                 JobKind::Sweep(SweepJob::prepare(scenario, axes, filters, *precision)?)
             }
             Request::Compare { scenarios, .. } => JobKind::Compare(CompareJob::prepare(scenarios)?),
-            Request::Tune { scenario, detect, false_positives, over } => {
-                let goals = Goals { detection: *detect, false_positives: *false_positives };
+            Request::Tune { scenario, detect, false_positives, survive, messages, over } => {
+                let goals = Goals {
+                    detection: *detect,
+                    false_positives: *false_positives,
+                    survival: *survive,
+                    messages: *messages,
+                };
                 JobKind::Tune(TuneJob::prepare(scenario, goals, over)?)
             }
             _ => return Err(Error::invalid("only run, sweep, compare and tune have stored results")),

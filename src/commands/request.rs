@@ -5,7 +5,8 @@ use serde::{Deserialize, Serialize};
 use super::{ConditionsInput, ScenarioInput};
 use crate::config::{Assignment, InputFile};
 use crate::runner::PrecisionGoal;
-use crate::tuning::{DetectionGoal, FalsePositivesGoal};
+use crate::tuning::{DetectionGoal, FalsePositivesGoal, MessagesGoal};
+use crate::units::time::Span;
 
 /// A question, with everything that its answer depends on. Each is the command of the same name.
 ///
@@ -78,7 +79,7 @@ pub enum Request {
         #[serde(default)]
         sources: Vec<String>,
     },
-    /// Which interval and which timeout meet these goals? At least one goal is needed.
+    /// What do the interval and the timeout deliver? If they miss a goal, which ones meet all goals?
     ///
     /// ```
     /// # use hbsim::*;
@@ -86,6 +87,8 @@ pub enum Request {
     ///     scenario: ScenarioInput::built_in("kafka-consumer")?,
     ///     detect: Some("< 1m".parse()?),
     ///     false_positives: Some("< 1/month".parse()?),
+    ///     survive: Some(Span::from_secs(20)),
+    ///     messages: None,
     ///     over: Vec::new(),
     /// })?;
     /// assert!(!report.missed_goal);
@@ -98,6 +101,10 @@ pub enum Request {
         detect: Option<DetectionGoal>,
         /// How often a living node may be declared dead.
         false_positives: Option<FalsePositivesGoal>,
+        /// The length of a pause or an outage of one node that must cause no false positive.
+        survive: Option<Span>,
+        /// How many messages the cluster may send.
+        messages: Option<MessagesGoal>,
         /// Only these intervals or timeouts are tried.
         #[serde(default)]
         over: Vec<Assignment>,
@@ -144,10 +151,10 @@ pub enum Request {
         scenario: ScenarioInput,
         /// The time of the alarm: `03:02`, or `2024-05-17 03:02:10 +02:00`. Date and time zone default to those of the logs.
         at: String,
-        /// The output of `ping`, or probe durations from Prometheus.
+        /// The output of `ping` or `fping`, or probe durations from Prometheus.
         #[serde(default)]
         ping: Vec<InputFile>,
-        /// A log of Java's garbage collector, or pauses from Prometheus.
+        /// Garbage collection logs of Java or Go, or pauses and histograms from Prometheus.
         #[serde(default)]
         gc: Vec<InputFile>,
         /// The date and time of the first ping, if its log has none.
@@ -193,10 +200,10 @@ pub enum Request {
     /// # Ok::<(), Error>(())
     /// ```
     Measure {
-        /// The output of `ping`, or probe durations from Prometheus.
+        /// The output of `ping` or `fping`, or probe durations from Prometheus.
         #[serde(default)]
         ping: Vec<InputFile>,
-        /// A log of Java's garbage collector, or pauses from Prometheus.
+        /// Garbage collection logs of Java or Go, or pauses and histograms from Prometheus.
         #[serde(default)]
         gc: Vec<InputFile>,
         /// The conditions that the logs are added to, like `--in`. The default is `zone`.

@@ -6,11 +6,11 @@ use crate::engine::control::RunControl;
 use crate::error::Error;
 use crate::metrics::RunRecord;
 use crate::output::{
-    ChartData, RunFiles, RunReport, Summary, Timeline, check_expectation, few_runs_remark, write_runs_csv,
-    write_scenario,
+    ChartData, RateChange, RunFiles, RunReport, Summary, Timeline, check_expectation, few_runs_remark,
+    write_runs_csv, write_scenario,
 };
 use crate::report::{Remark, Report};
-use crate::runner::{Plan, RunCost, Runner, ScenarioRunner};
+use crate::runner::{Effort, FaultSampler, Plan, RunCost, Runner, ScenarioRunner};
 use crate::scenario::{Scenario, cluster_size_setting};
 
 /// A run is only simulated again for its timeline if it has fewer events and needs less memory than this.
@@ -52,6 +52,7 @@ impl RunJob {
             summary,
             records: &records,
             chart_data: &chart_data,
+            rate_changes: &rate_changes(scenario, &records, execution)?,
         };
         write_tables(&run, execution)?;
         remarks.extend(few_runs_remark(summary.replications));
@@ -90,6 +91,36 @@ impl RunJob {
         }
         Ok((records, remarks))
     }
+}
+
+/// The false positives before and after a change of parameters, if the report shows them.
+fn rate_changes(
+    scenario: &Scenario,
+    records: &[RunRecord],
+    execution: &Execution,
+) -> Result<Vec<RateChange>, Error> {
+    if execution.detail == Detail::Data || execution.is_partial || scenario.changed_parameters().is_empty() {
+        return Ok(Vec::new());
+    }
+    let (Ok(defaults), Some(own)) = (scenario.with_default_parameters(), &scenario.conditions) else {
+        return Ok(Vec::new());
+    };
+    let sample = |scenario: &Scenario| {
+        let rate = FaultSampler::new(scenario, Effort::ROUGH, &execution.control).rate();
+        execution.check_interrupted().and(rate)
+    };
+    if let Some(changed) = records[0].long_term.as_deref() {
+        return Ok(vec![RateChange {
+            conditions: own.name.clone(),
+            rates: [sample(&defaults)?, changed.clone()],
+        }]);
+    }
+    // On a quiet network, every setting looks safe.
+    let change_in = |name: &str| {
+        let rates = [sample(&defaults.in_conditions(name)?)?, sample(&scenario.in_conditions(name)?)?];
+        Ok(RateChange { conditions: name.to_owned(), rates })
+    };
+    ["zone", "busy"].into_iter().map(change_in).collect()
 }
 
 fn write_tables(run: &RunReport<'_>, execution: &mut Execution) -> Result<(), Error> {

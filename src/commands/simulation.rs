@@ -57,6 +57,7 @@ pub(super) fn simulate_all(
     session: &Session,
 ) -> Result<Vec<RunRecord>, Error> {
     let (plan, mut execution) = (Plan::of_scenarios(vec![scenario.clone()], false), Execution::new(session));
-    execution.simulate(Runner { detector, ..Runner::new(&plan) }, &mut [])?;
+    execution
+        .simulate(Runner { detector, samples_faults: detector.is_none(), ..Runner::new(&plan) }, &mut [])?;
     Ok(execution.result(&plan, 0, None)?.records)
 }

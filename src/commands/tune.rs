@@ -1,16 +1,20 @@
-//! `tune`: recommends an interval and a timeout.
+//! `tune`: reviews an interval and a timeout, and recommends others if they miss a goal.
 
-use super::{Execution, ScenarioInput};
+use super::{ConditionsInput, Execution, ScenarioInput};
 use crate::config::Assignment;
 use crate::error::Error;
+use crate::metrics::{RunRecord, Survival};
 use crate::output::{tuning_report, write_tuning};
 use crate::report::Report;
-use crate::runner::{Plan, Runner};
-use crate::scenario::Scenario;
-use crate::tuning::{Goals, Settings, Tuner};
+use crate::runner::{Effort, FaultSampler, Plan, RunId, Runner};
+use crate::scenario::{Scenario, built_in};
+use crate::tuning::{Goals, Precision, Risks, Settings, Simulator, Tuning, tune};
 
 pub(super) struct TuneJob {
+    input: ScenarioInput,
     settings: Settings,
+    /// The same without the limits of `--set` and `--over`, if there are any.
+    unrestricted: Option<Settings>,
     goals: Goals,
 }
 
@@ -20,11 +24,7 @@ impl TuneJob {
         goals: Goals,
         over: &[Assignment],
     ) -> Result<TuneJob, Error> {
-        if goals.detection.is_none() && goals.false_positives.is_none() {
-            return Err(
-                Error::invalid("there is no goal").with_help("give `detect`, `false_positives`, or both")
-            );
-        }
+        goals.check(!over.is_empty())?;
         let (mut document, files) = (input.document()?, input.input_files());
         let scenario = Scenario::read(&document, files.clone())?;
         let is_asked_for = input.conditions.is_some() || input.set.iter().any(|set| set.key == "conditions");
@@ -32,27 +32,91 @@ impl TuneJob {
             // Unlike with --in, latency and packet loss that the scenario states itself stay.
             document.set("conditions=zone")?;
         }
-        let mut settings = Settings::of(document, files)?;
-        input.set.iter().for_each(|set| settings.keep(&set.key));
+        let all = Settings::of(document, files)?;
+        let mut settings = all.clone();
+        let kept = input.set.iter().filter(|set| settings.keep(&set.key)).count();
         over.iter().try_for_each(|choice| settings.restrict(choice))?;
         input.files = scenario.files;
-        Ok(TuneJob { settings, goals })
+        let unrestricted = (kept > 0 && over.is_empty()).then_some(all);
+        Ok(TuneJob { input: input.clone(), settings, unrestricted, goals })
     }
 
     pub(super) fn execute(&self, execution: &mut Execution) -> Result<Report, Error> {
-        let mut steps = 0;
-        let tuning = Tuner::new(self.settings.clone(), self.goals).search(|scenario| {
-            let plan = Plan::of_step(steps, scenario);
-            steps += 1;
-            execution.simulate(Runner::new(&plan), &mut [])?;
-            let result = execution.result(&plan, 0, None)?;
-            if result.needs_more_runs { Err(execution.no_results()) } else { Ok(result.records) }
-        })?;
+        let mut steps = Steps { execution, count: 0, needs_survival: self.goals.survival.is_some() };
+        let mut tuning = tune(&self.settings, self.unrestricted.as_ref(), self.goals, &mut steps)?;
+        self.add_other_conditions(&mut tuning, &mut steps)?;
         execution.check_interrupted()?;
         let report = tuning_report(&tuning);
         if let Some(folder) = &execution.folder {
             write_tuning(folder, &tuning, &report)?;
         }
         Ok(report)
+    }
+
+    /// Adds what the same command would say with another `--in`, unless the conditions are the user's own, or that
+    /// takes too long.
+    fn add_other_conditions(&self, tuning: &mut Tuning, steps: &mut Steps<'_>) -> Result<(), Error> {
+        let own = tuning.scenario.conditions.as_ref().map_or("", |conditions| &conditions.name);
+        if !tuning.meets_goals()
+            || tuning.chosen.risks.is_expensive()
+            || built_in::find_conditions(own).is_none()
+        {
+            return Ok(());
+        }
+        for name in ["rack", "zone", "busy", "wan"].into_iter().filter(|name| *name != own) {
+            let mut input = self.input.clone();
+            input.conditions = Some(ConditionsInput::BuiltIn(name.to_owned()));
+            input.set.retain(|set| !set.key.starts_with("conditions"));
+            let changed = |document| self.settings.read(&document, &tuning.chosen.setting.assignments);
+            // A value of --set may only fit the scenario's own network.
+            let Ok(scenario) = input.document().and_then(changed) else { continue };
+            let risks = steps.sample(&scenario, Effort::VALUE_ONLY, false)?;
+            tuning.elsewhere.push((name, risks.false_positives.per_s.value));
+        }
+        Ok(())
+    }
+}
+
+/// Simulates for the search. Each step is stored under its number, so that a search can be resumed.
+struct Steps<'a> {
+    execution: &'a mut Execution,
+    count: u32,
+    needs_survival: bool,
+}
+
+impl Simulator for Steps<'_> {
+    fn runs(&mut self, scenario: Scenario) -> Result<Vec<RunRecord>, Error> {
+        self.count += 1;
+        let plan = Plan::of_step(self.count, scenario);
+        self.execution.simulate(Runner { samples_faults: false, ..Runner::new(&plan) }, &mut [])?;
+        let result = self.execution.result(&plan, 0, None)?;
+        if result.needs_more_runs { Err(self.execution.no_results()) } else { Ok(result.records) }
+    }
+
+    fn risks(
+        &mut self,
+        scenario: &Scenario,
+        precision: Precision,
+        limit: Option<f64>,
+    ) -> Result<Risks, Error> {
+        match precision {
+            Precision::Full => self.sample(scenario, Effort { limit, ..Effort::FULL }, true),
+            Precision::Rough if self.needs_survival => {
+                self.sample(scenario, Effort { limit, proof: Effort::FULL.proof, ..Effort::ROUGH }, true)
+            }
+            Precision::Rough => self.sample(scenario, Effort { limit, ..Effort::ROUGH }, false),
+        }
+    }
+}
+
+impl Steps<'_> {
+    fn sample(&mut self, scenario: &Scenario, effort: Effort, with_survival: bool) -> Result<Risks, Error> {
+        self.count += 1;
+        self.execution.sample(RunId { combination: self.count, run: 0 }, scenario, |control| {
+            let mut sampler = FaultSampler::new(scenario, effort, control);
+            let false_positives = sampler.rate()?;
+            let survival = if with_survival { sampler.survival()? } else { Survival::default() };
+            Ok(Risks { false_positives, survival, cost: sampler.spent() })
+        })
     }
 }

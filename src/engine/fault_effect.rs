@@ -35,6 +35,8 @@ pub(crate) enum FaultTarget {
     Node(NodeId),
     /// The node that leads at that moment. If there is no leader, the fault does nothing.
     Leader,
+    /// The member that comes after the leader and this many others. It needs a leader, too.
+    Follower(u32),
     /// The network. The effect says which part of it.
     Network,
 }
@@ -67,6 +69,25 @@ pub enum FaultEffect {
         #[serde(rename = "drift_ppm")]
         ppm: f64,
     },
+}
+
+impl FaultEffect {
+    /// An ordinary pause of a whole process.
+    pub(crate) fn pause() -> FaultEffect {
+        FaultEffect::Pause(PauseEffect {
+            scope: PauseScope::Process,
+            receive_buffer: u32::MAX,
+            on_resume: None,
+        })
+    }
+
+    /// A node is cut off from all others.
+    pub(crate) fn outage() -> FaultEffect {
+        FaultEffect::Partition(Arc::new(NetworkPartition {
+            sides: Vec::new(),
+            direction: BlockedDirection::Both,
+        }))
+    }
 }
 
 /// How a process is paused.

@@ -133,6 +133,15 @@ impl<'a> Network<'a> {
         }
     }
 
+    /// The same network without packet loss.
+    pub(crate) fn without_loss(mut self) -> Network<'a> {
+        let overrides = self.overrides.iter_mut().map(|other| &mut other.link);
+        for link in overrides.chain(&mut self.channels).chain([&mut self.default_link]) {
+            (link.loss, link.bursts) = (0.0, None);
+        }
+        self
+    }
+
     /// Whether links without an override are [`StableLink`]s.
     pub(crate) fn is_stable(&self) -> bool {
         self.channels.is_empty() && self.default_link.is_stable()

@@ -48,6 +48,8 @@ pub enum RandomPurpose {
     Duplicate = 16,
     /// How long a client waits before it connects again. Entity: the link; index: the time.
     Reconnect = 17,
+    /// Which faults a run of fault sampling has, and when.
+    FaultSample = 18,
 }
 
 /// All random numbers of one run.

@@ -65,12 +65,6 @@ impl Partition {
         self.groups().iter().map(NodeSet::as_target).chain(&self.isolate)
     }
 
-    /// How many members it can cut off from an observer.
-    pub(crate) fn affected_members(&self, cluster: &Cluster) -> u32 {
-        let isolated = self.isolate.as_ref().filter(|isolated| !isolated.includes_observer(cluster));
-        isolated.map_or(cluster.members, |isolated| isolated.size(cluster))
-    }
-
     /// The monitors and other non-members that are in no group, and therefore reach all groups.
     pub(crate) fn observers_in_no_group(&self, cluster: &Cluster) -> impl Iterator<Item = NodeId> {
         let groups = self.groups();

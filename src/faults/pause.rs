@@ -17,7 +17,7 @@ crate::table! {
     /// The process is paused and then continues, as in a garbage collection or a VM migration. It keeps its memory.
     pub struct Pause(context: FaultReadContext<'_>) {
         #[serde(flatten)]
-        schedule: FaultSchedule,
+        pub(super) schedule: FaultSchedule,
         /// What is paused: the whole process, or only the application, so that heartbeats continue.
         scope: PausedPart = default(PausedPart::Process),
         /// How many messages can wait for the paused process. Further ones are dropped.

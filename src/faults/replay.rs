@@ -5,11 +5,12 @@ use std::sync::Arc;
 use super::{FaultReadContext, Target};
 use crate::config::{TableReader, default, optional, required};
 use crate::engine::cluster::{Cluster, NodeId};
+use crate::engine::rng::RandomStreams;
 use crate::engine::traits::{
-    BlockedDirection, Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent, FaultTarget,
-    NetworkPartition, PauseEffect, PauseScope,
+    Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent, FaultTarget,
 };
 use crate::logs::ReplayKind;
+use crate::units::numbers::{percent, short_duration};
 use crate::units::time::{Span, Time};
 
 crate::table! {
@@ -61,19 +62,36 @@ impl ReplayEvent {
         }
     }
 
-    fn effect_on(&self, node: NodeId, cluster: Cluster) -> (FaultTarget, FaultEffect) {
+    /// A pause or an outage at time zero.
+    pub(crate) fn new(kind: ReplayKind, length: Span) -> ReplayEvent {
+        ReplayEvent { kind, at: Span::ZERO, r#for: length, latency: None, loss: None, source: String::new() }
+    }
+
+    /// For how many seconds it can hold up a heartbeat.
+    pub(crate) fn length(&self) -> f64 {
+        self.latency.unwrap_or(self.r#for).seconds()
+    }
+
+    /// When it ends in the log, in seconds.
+    pub(crate) fn end(&self) -> f64 {
+        (self.at + self.r#for).seconds()
+    }
+
+    /// What sentences call it: `the pause of 12 s at 03:02:00 UTC (Pause Full, gc.log line 3)`.
+    pub(crate) fn describe(&self) -> String {
+        let length = short_duration(self.length());
+        let text = match self.loss {
+            Some(loss) => format!("the {length} with {} packet loss {}", percent(loss), self.source),
+            None => format!("the {} of {length} {}", self.kind.word(), self.source),
+        };
+        text.trim_end().to_owned()
+    }
+
+    /// What it does if this node experiences it.
+    pub(crate) fn effect_on(&self, node: NodeId, cluster: Cluster) -> (FaultTarget, FaultEffect) {
         match self.kind {
-            ReplayKind::Outage => {
-                let isolation = NetworkPartition { sides: Vec::new(), direction: BlockedDirection::Both };
-                (FaultTarget::Node(node), FaultEffect::Partition(Arc::new(isolation)))
-            }
-            ReplayKind::Pause => {
-                let (scope, on_resume) = (PauseScope::Process, None);
-                (
-                    FaultTarget::Node(node),
-                    FaultEffect::Pause(PauseEffect { scope, receive_buffer: u32::MAX, on_resume }),
-                )
-            }
+            ReplayKind::Outage => (FaultTarget::Node(node), FaultEffect::outage()),
+            ReplayKind::Pause => (FaultTarget::Node(node), FaultEffect::pause()),
             ReplayKind::Loss => {
                 let (links, loss) = (DegradedLinks::ToAndFrom(Vec::new()), self.loss.unwrap_or_default());
                 let degradation = Degradation { links, loss, latency_factor: 1.0, added_latency: Span::ZERO };
@@ -91,6 +109,13 @@ impl ReplayEvent {
 }
 
 impl Replay {
+    /// The affected nodes.
+    pub(crate) fn nodes(&self, cluster: Cluster, random_streams: RandomStreams) -> Vec<NodeId> {
+        let context = FaultContext { fault_index: 0, cluster, end: Time::ZERO, random_streams };
+        let node = |target| if let FaultTarget::Node(node) = target { Some(node) } else { None };
+        self.nodes.affected_by(0, &context).into_iter().filter_map(node).collect()
+    }
+
     fn check(&mut self, table: &TableReader<'_>, _: &FaultReadContext<'_>) {
         if self.nodes.is_leader() {
             table.report(

@@ -13,7 +13,7 @@ crate::table! {
         /// The affected nodes.
         nodes: Target = required("n3"),
         #[serde(flatten)]
-        timing: FaultTiming,
+        pub(super) timing: FaultTiming,
     }
     check FaultSchedule::check;
 }
@@ -36,11 +36,6 @@ impl FaultSchedule {
     /// When, and for how long.
     pub(crate) fn timing(&self) -> &FaultTiming {
         &self.timing
-    }
-
-    /// How many nodes are affected each time.
-    pub(crate) fn size(&self, cluster: &Cluster) -> u32 {
-        self.nodes.size(cluster)
     }
 
     /// Whether it affects the leader, whichever node that is.

@@ -69,6 +69,10 @@ pub(crate) struct FaultOccurrence {
 }
 
 impl FaultTiming {
+    /// From the start of a run to its end.
+    pub(super) const ALWAYS: FaultTiming =
+        FaultTiming { at: Some(StartTime::At(Span::ZERO)), every: None, mtbf: None, r#for: None };
+
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
         let first = match (self.at, self.every) {
             (Some(at), _) => ("at", at.latest()),
@@ -224,6 +228,21 @@ impl FaultTiming {
         }
     }
 
+    /// The mean time between two starts; `None` if it starts only once.
+    pub(crate) fn period(&self) -> Option<Span> {
+        self.mtbf.or(self.every)
+    }
+
+    /// The time after which it recurs regularly.
+    pub(crate) fn latest_start(&self) -> Span {
+        self.at.map_or(Span::ZERO, StartTime::latest)
+    }
+
+    /// One start for each target, not later than [`FaultTiming::latest_start`].
+    pub(super) fn only_first_start(&self) -> FaultTiming {
+        FaultTiming { at: self.at, ..FaultTiming::ALWAYS }
+    }
+
     /// The distribution of the duration; `None` if it lasts until the end of the run.
     pub(crate) fn duration(&self) -> Option<LatencyDistribution> {
         self.r#for.as_ref().map(FaultDuration::distribution)
@@ -274,7 +293,7 @@ impl FaultContext {
     pub(super) fn entity(&self, target: FaultTarget) -> u64 {
         match target {
             FaultTarget::Node(node) => self.fault_index << 32 | self.cluster.random_stream_id(node),
-            FaultTarget::Leader | FaultTarget::Network => self.shared_entity(),
+            FaultTarget::Leader | FaultTarget::Follower(_) | FaultTarget::Network => self.shared_entity(),
         }
     }
 

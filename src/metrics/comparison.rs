@@ -103,6 +103,7 @@ impl RunContributions {
         let undetected =
             |times: &Vec<f64>| (times.iter().filter(|time| time.is_infinite()).count() as f64, 1.0);
         let of = |metric: &Metric| match metric.formula() {
+            _ if metric.sampled(records).is_some() => Vec::new(),
             MetricFormula::Undetected => DETECTION.samples(records).iter().map(undetected).collect(),
             formula => records.iter().map_while(|run| contribution(formula, run)).collect(),
         };
@@ -249,6 +250,7 @@ impl MetricPair<'_> {
 
     fn difference_and_ratio(&self) -> Option<IntervalResult> {
         match self.metric.formula() {
+            _ if self.parts.iter().any(|parts| parts.is_empty()) => self.by_intervals(),
             MetricFormula::RareCount(_) | MetricFormula::Rate(_) => {
                 let (comparison, method) = self.rates(|part| part)?;
                 Some((Some(comparison.difference), comparison.ratio, method))
@@ -262,17 +264,6 @@ impl MetricPair<'_> {
                     method,
                 ))
             }
-            MetricFormula::Maximum(_) | MetricFormula::CrashDuration(_, Statistic::Quantile(_)) => {
-                let [reference, other] = self.estimates;
-                let (reference, other) = (reference?, other?);
-                let gap = |estimate| ComparisonEstimate { estimate, variance_ratio: None };
-                let difference = gap(statistics::interval_difference(reference, other));
-                Some((
-                    Some(difference),
-                    statistics::interval_ratio(reference, other).map(gap),
-                    IntervalMethod::Intervals,
-                ))
-            }
             _ => {
                 let comparison = self.by_runs()?;
                 let method = if self.are_paired { IntervalMethod::Paired } else { IntervalMethod::Unpaired };
@@ -283,6 +274,17 @@ impl MetricPair<'_> {
             let scale = if self.is_total() { self.runs[0] as f64 } else { 1.0 };
             (difference.map(|gap| gap.scaled(scale)), ratio, method)
         })
+    }
+
+    fn by_intervals(&self) -> Option<IntervalResult> {
+        let (reference, other) = (self.estimates[0]?, self.estimates[1]?);
+        let gap = |estimate| ComparisonEstimate { estimate, variance_ratio: None };
+        let difference = gap(statistics::interval_difference(reference, other));
+        Some((
+            Some(difference),
+            statistics::interval_ratio(reference, other).map(gap),
+            IntervalMethod::Intervals,
+        ))
     }
 
     fn by_runs(&self) -> Option<SampleComparison> {

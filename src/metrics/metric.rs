@@ -7,6 +7,7 @@ use super::MetricFormula::{
 use super::Statistic::Quantile;
 use super::{CrashDuration, DetectedBy, MetricFormula, RunRecord, Statistic};
 use crate::engine::outcome::run_outcome::Cause;
+use crate::statistics::Estimate;
 
 /// Declares [`Metric`]. Each line has an identifier, the name of its column, and its [`Definition`].
 macro_rules! metrics {
@@ -77,6 +78,9 @@ metrics! {
     FalsePositives "false_positives" => always(RareCount(|run| run.outcome.false_positives)),
     FalsePositivesPerNodeDay "false_positives_per_node_day" =>
         if_recurring(Rate(|run| (run.outcome.false_positives, run.watched_node_s() / SECONDS_PER_DAY))),
+    FalsePositivesPerMonth "false_positives_per_month" =>
+        always(Rate(|run| (run.outcome.false_positives, run.counted_s / (30.0 * SECONDS_PER_DAY))))
+            .only_if(|run| run.long_term.is_some()),
     FalsePositivesPerRun "false_positives_per_run" => always(Rate(|run| (run.outcome.false_positives, 1.0))),
     StuckDown "stuck_down" => always(Total(|run| run.outcome.stuck_down)),
     WrongOpinions "wrong_opinions" => always(RareCount(|run| run.outcome.wrong_opinions_total())),
@@ -165,6 +169,25 @@ impl Metric {
     /// How it is computed.
     pub(crate) fn formula(self) -> MetricFormula {
         self.definition().formula
+    }
+
+    /// Its estimate by fault sampling, if there is one. That replaces what the runs have counted.
+    pub(crate) fn sampled(self, records: &[RunRecord]) -> Option<Estimate> {
+        let rate = records.first()?.long_term.as_ref()?;
+        match self {
+            Metric::FalsePositivesPerMonth => Some(rate.in_days(30.0).into()),
+            Metric::FalsePositivesPerNodeDay => Some(rate.in_days(1.0 / f64::from(rate.members)).into()),
+            _ => None,
+        }
+    }
+
+    /// The value of a count or a sum in one run.
+    pub(crate) fn total_in(self, run: &RunRecord) -> f64 {
+        match self.formula() {
+            Total(count) | RareCount(count) => count(run) as f64,
+            Sum(value) => value(run),
+            _ => panic!("{self:?} does not add up"),
+        }
     }
 
     /// Whether it has a meaning in these runs.

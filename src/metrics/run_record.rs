@@ -2,6 +2,7 @@
 
 use std::io;
 
+use super::LongTermRate;
 use crate::engine::digest::Digest;
 use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::run_outcome::{Cause, CrashOutcome, Leadership, Outcome};
@@ -26,6 +27,9 @@ pub struct RunRecord {
     pub possible: PossibleEvents,
     /// A hash of all results.
     pub digest: Digest,
+    /// The false positives according to fault sampling. The first run of a scenario with rare faults carries them, so
+    /// that they are stored and resumed with it.
+    pub long_term: Option<Box<LongTermRate>>,
 }
 
 /// Which events are possible with this topology and these faults.
@@ -66,7 +70,7 @@ impl RunRecord {
     ) -> RunRecord {
         let EngineOutput { outcome, traffic, digest, .. } = outcome;
         let (counted_s, nodes) = (measured.seconds(), f64::from(nodes));
-        RunRecord { number, outcome, traffic, counted_s, nodes, possible, digest }
+        RunRecord { number, outcome, traffic, counted_s, nodes, possible, digest, long_term: None }
     }
 
     /// Crashes that were declared for the cluster.

@@ -16,6 +16,7 @@ const SECOND: u128 = Span::SECOND.nanos() as u128;
 /// A run without events, in a scenario without faults.
 fn quiet_run() -> RunRecord {
     RunRecord {
+        long_term: None,
         number: 0,
         outcome: Outcome::default(),
         traffic: MessageCounts::new(&["heartbeat"], 0),

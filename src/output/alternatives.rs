@@ -5,15 +5,16 @@ mod tables;
 
 use super::Summary;
 use super::charts::{differ, number_axis, plotted_value, time_axis};
+use super::long_term::{ESTIMATED, how_often_text, shown_estimate};
 use super::pareto::pareto_front;
 use super::setup::{list_text, range_text};
 use crate::metrics::Metric;
 use crate::report::chart::NumberAxis;
-use crate::statistics::Estimate;
+use crate::statistics::{Bounds, Estimate};
 use crate::units::numbers::{byte_rate, counted, how_often, short_duration, short_number, sort_by_number};
 
 /// The metrics that are shown of each alternative.
-const MAIN_METRICS: [Metric; 12] = [
+const MAIN_METRICS: [Metric; 13] = [
     Metric::Detected,
     Metric::Undetected,
     DETECTION.metric,
@@ -21,6 +22,7 @@ const MAIN_METRICS: [Metric; 12] = [
     Metric::DetectionAllMean,
     Metric::FalsePositives,
     RATE.metric,
+    PER_MONTH.metric,
     PER_RUN.metric,
     Metric::FalseDowntime,
     Metric::StuckDown,
@@ -31,6 +33,8 @@ const MAIN_METRICS: [Metric; 12] = [
 /// The part of a summary that is shown. A sweep keeps it for thousands of cells.
 pub(super) struct MainMetrics {
     replications: u32,
+    has_estimated_faults: bool,
+    has_too_short_timeout: bool,
     estimates: [Option<Estimate>; MAIN_METRICS.len()],
 }
 
@@ -38,7 +42,9 @@ impl MainMetrics {
     pub(super) fn of(summary: &Summary) -> MainMetrics {
         MainMetrics {
             replications: summary.replications,
-            estimates: MAIN_METRICS.map(|metric| summary.estimate(metric)),
+            has_estimated_faults: summary.has_estimated_faults,
+            has_too_short_timeout: summary.has_too_short_timeout,
+            estimates: MAIN_METRICS.map(|metric| shown_estimate(summary, metric)),
         }
     }
 
@@ -48,6 +54,11 @@ impl MainMetrics {
 
     fn value(&self, metric: Metric) -> Option<f64> {
         self.estimate(metric).map(|estimate| estimate.value)
+    }
+
+    /// Whether neither the runs nor fault sampling have found any.
+    fn has_no_false_positives(&self) -> bool {
+        !self.has_any(Metric::FalsePositives) && !self.has_any(PER_MONTH.metric)
     }
 
     /// Whether a count is above zero.
@@ -98,6 +109,11 @@ const RATE: Criterion = Criterion {
     label: "false positives per node and day",
     format: short_number,
 };
+const PER_MONTH: Criterion = Criterion {
+    metric: Metric::FalsePositivesPerMonth,
+    label: "false positives per month",
+    format: short_number,
+};
 const PER_RUN: Criterion = Criterion {
     metric: Metric::FalsePositivesPerRun,
     label: "false positives per run",
@@ -122,27 +138,35 @@ impl Alternatives<'_> {
             (!affected.is_empty()).then(|| format!("{text} ({}).", self.names(&affected)))
         };
         let undetected = warning(Metric::Undetected, "Some crashes are never detected");
-        let start = if undetected.is_some() { "In the other cases, a" } else { "A" };
+        // Their detection times only look good, because the nodes are mostly marked down already.
+        let too_short = self.matching(|metrics| metrics.has_too_short_timeout);
+        let usable = self.matching(|metrics| !metrics.has_too_short_timeout);
+        let start = if undetected.is_some() || !too_short.is_empty() { "In the other cases, a" } else { "A" };
         let sentences = [
             warning(Metric::StuckDown, "Living nodes stay marked down"),
             undetected,
-            self.range(DETECTION, short_duration)
+            (!too_short.is_empty())
+                .then(|| format!("The timeout is too short for the interval ({}).", self.names(&too_short))),
+            self.range_among(&usable, DETECTION, short_duration)
                 .map(|range| format!("{start} crash is detected on average after {range}.")),
             self.false_positive_sentence(),
+            self.all.iter().any(|one| one.metrics.has_estimated_faults).then(|| ESTIMATED.to_owned()),
             self.range(BYTES, byte_rate).map(|range| format!("The cost is {range}.")),
         ];
         sentences.into_iter().flatten().collect::<Vec<_>>().join(" ")
     }
 
     fn false_positive_sentence(&self) -> Option<String> {
-        let without = self.matching(|metrics| metrics.value(Metric::FalsePositives) == Some(0.0));
+        let without = self.matching(MainMetrics::has_no_false_positives);
         let criterion = self.false_positives();
-        if without.len() == self.all.len() {
+        if criterion.metric == PER_MONTH.metric {
+            self.long_term_sentence()
+        } else if without.len() == self.all.len() {
             Some("No false positives.".to_owned())
         } else if !without.is_empty()
             || self.all.iter().any(|one| one.metrics.estimate(criterion.metric).is_none())
         {
-            let others = self.matching(|metrics| metrics.has_any(Metric::FalsePositives));
+            let others = self.matching(|metrics| !metrics.has_no_false_positives());
             let fastest = self
                 .extremes(DETECTION, &without)
                 .filter(|_| self.is_choice && self.varies(DETECTION))
@@ -172,6 +196,25 @@ impl Alternatives<'_> {
         }
     }
 
+    /// The lowest and the highest rate from fault sampling.
+    fn long_term_sentence(&self) -> Option<String> {
+        let [low, high] = self.extremes(PER_MONTH, &self.indices())?.map(|Extreme { value, members }| {
+            let rates = members.iter().map(|index| Bounds::from(self.estimate(*index, PER_MONTH)));
+            let rate =
+                rates.filter(|rate| rate.value == value).max_by(|one, other| one.high.total_cmp(&other.high));
+            rate.map(|rate| (how_often_text(rate.times(1.0 / 30.0)), members))
+        });
+        let ((low, lowest), (high, highest)) = (low?, high?);
+        Some(match lowest == highest {
+            true => format!("The cluster has a false positive {high} ({}).", self.names(&highest)),
+            false => format!(
+                "The cluster has a false positive from {low} ({}) to {high} ({}).",
+                self.names(&lowest),
+                self.names(&highest)
+            ),
+        })
+    }
+
     /// The number of runs and the conditions.
     pub(super) fn setup(&self) -> String {
         let runs = || self.all.iter().map(|one| one.metrics.replications);
@@ -191,7 +234,13 @@ impl Alternatives<'_> {
 
     /// The rate of false positives, or their number if a fault that happens only once gives no rate.
     pub(super) fn false_positives(&self) -> Criterion {
-        if self.all.iter().any(|one| one.metrics.estimate(RATE.metric).is_some()) { RATE } else { PER_RUN }
+        if self.all.iter().all(|one| one.metrics.estimate(PER_MONTH.metric).is_some()) {
+            PER_MONTH
+        } else if self.all.iter().any(|one| one.metrics.estimate(RATE.metric).is_some()) {
+            RATE
+        } else {
+            PER_RUN
+        }
     }
 
     /// The estimate of an alternative, if it has a finite one.
@@ -249,7 +298,16 @@ impl Alternatives<'_> {
 
     /// The lowest and the highest value. It names alternatives only if they differ measurably.
     fn range(&self, criterion: Criterion, format: fn(f64) -> String) -> Option<String> {
-        let [low, high] = self.extremes(criterion, &self.indices())?;
+        self.range_among(&self.indices(), criterion, format)
+    }
+
+    fn range_among(
+        &self,
+        among: &[usize],
+        criterion: Criterion,
+        format: fn(f64) -> String,
+    ) -> Option<String> {
+        let [low, high] = self.extremes(criterion, among)?;
         let values = [low.value, high.value].map(format);
         Some(if low.members != high.members {
             range_text([low, high].map(|Extreme { value, members }| match members.len() {
@@ -280,7 +338,7 @@ impl Alternatives<'_> {
     pub(super) fn finding(&self, criterion: Criterion) -> Option<String> {
         let [low, high] = self.extremes(criterion, &self.indices()).filter(|_| self.varies(criterion))?;
         let (first, rest) = criterion.label.split_at(1);
-        let without = self.matching(|metrics| metrics.value(Metric::FalsePositives) == Some(0.0));
+        let without = self.matching(MainMetrics::has_no_false_positives);
         Some(match low.value {
             0.0 if criterion.metric == self.false_positives().metric => {
                 format!("No false positive was seen with {}", self.names(&without))

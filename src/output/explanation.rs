@@ -94,7 +94,7 @@ impl<'a> Explanation<'a> {
         };
         let setup =
             format!("{} The cluster runs {}.", cluster_text(self.scenario), conditions_text(self.scenario));
-        let overview = [super::conditions::long_term_blocks(self.scenario), self.blocks()].concat();
+        let overview = super::conditions_notes(self.scenario).chain(self.blocks()).collect();
         Report { answer, setup, overview, title: self.scenario.name.clone(), ..Report::default() }
             .with_object(&self.object())
     }

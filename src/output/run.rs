@@ -10,11 +10,13 @@ mod metrics;
 #[cfg(test)]
 mod tests;
 
+use super::conditions::{RateChange, before_and_after, conditions_notes};
+use super::long_term::at_once_sentence;
 use super::setup::{all_values, author_notes, cluster_text, few_runs_note};
 use super::{ChartData, Explanation, Summary, Timeline};
 use crate::config::Assignment;
 use crate::engine::outcome::run_outcome::Cause;
-use crate::metrics::{Metric, RunRecord};
+use crate::metrics::{LongTermRate, Metric, RunRecord};
 use crate::report::chart::Chart;
 use crate::report::{Block, Report, Section};
 use crate::scenario::Scenario;
@@ -47,6 +49,8 @@ pub(crate) struct RunReport<'a> {
     pub records: &'a [RunRecord],
     /// Wrong opinions and messages over time.
     pub chart_data: &'a ChartData,
+    /// What changed parameters do to the false positives.
+    pub rate_changes: &'a [RateChange],
 }
 
 impl RunReport<'_> {
@@ -60,8 +64,10 @@ impl RunReport<'_> {
         let (question, chart) = (self.question(), self.main_chart(timeline));
         let details = if with_details { self.details(timeline, chart.as_ref()) } else { Vec::new() };
         let mut overview = vec![Block::Facts(self.facts())];
-        overview.extend(super::conditions::long_term_blocks(self.scenario));
+        overview.extend(self.long_term().and_then(at_once_sentence).map(Block::Paragraph));
+        overview.extend(conditions_notes(self.scenario));
         if !self.scenario.changed_parameters().is_empty() {
+            overview.extend(before_and_after(self.scenario, self.rate_changes));
             overview.push(Block::Code(self.scenario.lines_to_paste().join("\n")));
         }
         overview.extend(chart.map(Block::Chart));
@@ -124,6 +130,11 @@ impl RunReport<'_> {
         self.summary
             .estimate(Metric::FalsePositivesPerNodeDay)
             .filter(|_| self.total(Metric::StuckDown) == 0.0)
+    }
+
+    /// The false positives according to fault sampling.
+    fn long_term(&self) -> Option<&LongTermRate> {
+        self.records.first()?.long_term.as_deref()
     }
 
     /// The sum over all runs.

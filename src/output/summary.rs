@@ -23,6 +23,10 @@ pub struct Summary {
     pub(crate) estimates: Estimates,
     /// The calculated number of wrong opinions per pair and day, if there is a formula. It does not depend on the simulation.
     pub(crate) calculated: Option<f64>,
+    /// Whether the rates of its faults are estimates.
+    pub(crate) has_estimated_faults: bool,
+    /// Whether living nodes are declared dead between two heartbeats.
+    pub(crate) has_too_short_timeout: bool,
     /// The digest of all runs.
     pub(crate) digest: Digest,
 }
@@ -48,6 +52,8 @@ impl Summary {
             replications: records.len() as u32,
             estimates: Estimates::of(records),
             calculated: wrong_opinions_per_pair_day(scenario),
+            has_estimated_faults: scenario.has_estimated_faults(),
+            has_too_short_timeout: scenario.has_too_short_timeout(),
             digest,
         }
     }
@@ -105,7 +111,7 @@ fn run_columns() -> Vec<String> {
 /// The row of one run in `runs.csv`.
 fn run_cells(scenario: &Scenario, record: &RunRecord) -> Vec<String> {
     let mut cells = vec![scenario.name.clone(), scenario.seed.to_string(), record.number.to_string()];
-    let estimates = Estimates::of(std::slice::from_ref(record));
+    let estimates = Estimates::of(&[RunRecord { long_term: None, ..record.clone() }]);
     cells.extend(Metric::ALL.iter().map(|metric| value_cell(estimates.get(*metric))));
     cells.push(record.digest.to_string());
     cells
@@ -120,13 +126,14 @@ fn value_cell(estimate: Option<Estimate>) -> String {
 }
 
 /// The metrics that are written without `--all-columns`.
-const MAIN_METRICS: [Metric; 8] = [
+const MAIN_METRICS: [Metric; 9] = [
     Metric::Crashes,
     Metric::Undetected,
     Metric::DetectionMean,
     Metric::DetectionP99,
     Metric::FalsePositives,
     Metric::FalsePositivesPerNodeDay,
+    Metric::FalsePositivesPerMonth,
     Metric::MessagesPerSecond,
     Metric::BytesPerSecond,
 ];
@@ -148,8 +155,11 @@ impl CsvColumns {
     pub(crate) fn new(names: Vec<String>) -> CsvColumns {
         let of_summary = Summary::columns();
         let upper_limit = format!("{}_high", Metric::FalsePositivesPerNodeDay.name());
+        let [low, high] =
+            ["low", "high"].map(|end| format!("{}_{end}", Metric::FalsePositivesPerMonth.name()));
         let main =
-            [&MAIN_METRICS.map(Metric::name)[..], &["scenario", "replications", &upper_limit]].concat();
+            [&MAIN_METRICS.map(Metric::name)[..], &["scenario", "replications", &upper_limit, &low, &high]]
+                .concat();
         let column = |name: String| DataColumn {
             is_main: main.contains(&name.as_str()) || !of_summary.contains(&name),
             has_value: false,

@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use std::panic::resume_unwind;
 use std::sync::{Mutex, MutexGuard};
 
-use super::{CellResult, Journal, Plan, PrecisionGoal, Shard, WorkUnit, run_together};
+use super::{CellResult, Journal, Plan, PrecisionGoal, Shard, WorkUnit, run_together, sample_together};
 use crate::detectors::AnyDetector;
 use crate::engine::control::RunControl;
 use crate::error::Error;
-use crate::metrics::{RunRecord, RunSink};
+use crate::metrics::{Metric, RunRecord, RunSink};
 use crate::scenario::Scenario;
 
 /// A plan, or one shard of it, ready to run.
@@ -27,6 +27,8 @@ pub(crate) struct Runner<'a> {
     pub by_run: bool,
     /// Replaces the detectors of the scenarios.
     pub detector: Option<AnyDetector<'a>>,
+    /// Whether the first run of a scenario with rare faults also samples these.
+    pub samples_faults: bool,
 }
 
 /// What all threads share.
@@ -46,7 +48,15 @@ struct SharedState<'a, 's> {
 impl Runner<'_> {
     /// Runs the whole plan on one thread.
     pub(crate) fn new(plan: &Plan) -> Runner<'_> {
-        Runner { plan, shard: Shard::ALL, precision: None, threads: 1, by_run: false, detector: None }
+        Runner {
+            plan,
+            shard: Shard::ALL,
+            precision: None,
+            threads: 1,
+            by_run: false,
+            detector: None,
+            samples_faults: true,
+        }
     }
 
     /// Simulates all runs that the journal lacks. Only plans with one cell can have sinks; the journal then contains the
@@ -179,7 +189,12 @@ impl Runner<'_> {
         let control = control.with_work(self.work(unit.group));
         let records =
             run_together(&scenarios, self.detector, self.plan.counts_by_second(), unit.run, &control);
-        records.ok_or_else(Error::interrupted)
+        let mut records = records.ok_or_else(Error::interrupted)?;
+        if self.samples_faults && unit.run == 0 && scenarios[0].has_rare_faults() {
+            let rates = sample_together(&scenarios, Metric::FalsePositives, &control)?;
+            records.iter_mut().zip(rates).for_each(|(record, rate)| record.long_term = Some(Box::new(rate)));
+        }
+        Ok(records)
     }
 }
 

@@ -18,7 +18,7 @@ use crate::metrics::RunRecord;
 use crate::scenario::Scenario;
 
 /// The version of the file format: blocks, header and records.
-const FORMAT: u32 = 4;
+const FORMAT: u32 = 5;
 /// A file starts with this text and the version.
 const MAGIC: &str = "hbsim records, format ";
 
@@ -185,8 +185,8 @@ impl Journal {
         self.lost_bytes
     }
 
-    /// Adds a finished run.
-    pub(crate) fn add(&mut self, id: RunId, record: &RunRecord) -> Result<(), Error> {
+    /// Adds a finished run, or another result that takes long to simulate.
+    pub(crate) fn add(&mut self, id: RunId, record: &impl Serialize) -> Result<(), Error> {
         let content =
             postcard::to_stdvec(&(id, record)).map_err(|error| io::Error::other(error.to_string()))?;
         self.add_content(id, &content)
@@ -214,6 +214,14 @@ impl Journal {
         let reason =
             format!("{name} is damaged: run {} of cell {} has impossible results", id.run, id.combination);
         Err(Error::invalid(reason).with_help("delete it, and run the simulation again"))
+    }
+
+    /// Reads a result that is not a run; `None` if there is none.
+    pub(crate) fn other_result<T: DeserializeOwned>(&mut self, id: RunId) -> Result<Option<T>, Error> {
+        if !self.contains(id) {
+            return Ok(None);
+        }
+        Ok(postcard::from_bytes::<(RunId, T)>(&self.content(id)?).ok().map(|(_, result)| result))
     }
 
     fn content(&mut self, id: RunId) -> Result<Vec<u8>, Error> {

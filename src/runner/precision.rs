@@ -55,13 +55,14 @@ impl PrecisionGoal {
     }
 
     /// Whether these runs are precise enough. An estimate of zero or infinity always is: no number of runs makes its
-    /// interval relatively small.
+    /// interval relatively small. Neither do runs change a rate from fault sampling.
     pub(crate) fn is_met(&self, records: &[RunRecord]) -> bool {
         let crashes = records.iter().any(|record| !record.outcome.crashes.is_empty());
         let default = if crashes { Metric::DetectedMean } else { Metric::WrongOpinions };
 
-        let Some(estimate) = Estimates::of(records).get(self.metric.unwrap_or(default)) else { return true };
-        if estimate.value == 0.0 || estimate.value.is_infinite() {
+        let metric = self.metric.unwrap_or(default);
+        let Some(estimate) = Estimates::of(records).get(metric) else { return true };
+        if metric.sampled(records).is_some() || estimate.value == 0.0 || estimate.value.is_infinite() {
             return true;
         }
         estimate.interval.is_some_and(|interval| {

@@ -7,7 +7,7 @@ use crate::engine::event_log::EventFilter;
 use crate::engine::monitoring::{MonitoringPolicy, VerdictPolicy};
 use crate::engine::rng::RandomStreams;
 use crate::engine::simulation::{EngineOutput, Footprint, Run, footprint, simulate};
-use crate::engine::traits::Topology;
+use crate::engine::traits::{FaultEvent, Topology};
 use crate::faults::{apply_monitor_lease, plan_all};
 use crate::logs::ReplayKind;
 use crate::metrics::{PossibleEvents, RunRecord};
@@ -56,10 +56,7 @@ impl ScenarioRunner<'_> {
         let cluster = scenario.cluster();
         let random_streams = RandomStreams::new(scenario.seed, u64::from(run));
         let end = Time::ZERO + scenario.duration;
-        let mut faults = plan_all(&scenario.faults, &cluster, end, random_streams);
-        if let Some(lease) = scenario.topology_properties().monitor_lease {
-            apply_monitor_lease(&mut faults, lease, cluster);
-        }
+        let faults = with_monitor_lease(plan_all(&scenario.faults, &cluster, end, random_streams), scenario);
         let setup = Run {
             cluster,
             network: &scenario.network.to_network(),
@@ -108,6 +105,35 @@ pub fn run_together(
     let results = runner.simulate_with(&detectors, run, None, control)?;
     let records = scenarios.iter().zip(results);
     Some(records.map(|(scenario, result)| to_record(scenario, run, result)).collect())
+}
+
+/// The same for a run with its own faults and its own duration.
+pub(super) fn run_planned(
+    scenarios: &[&Scenario],
+    run: &Run<'_>,
+    control: &RunControl,
+) -> Option<Vec<RunRecord>> {
+    let topology = &scenarios.first().filter(|_| !control.must_stop())?.topology;
+    let detectors: Vec<_> = scenarios
+        .iter()
+        .map(|scenario| monitoring_policy(scenario, scenario.detector.kind.detector()))
+        .collect();
+    let results = topology.visit(Simulate { run, detectors: &detectors, control })?;
+    let record = |result| {
+        RunRecord::new(0, result, run.end - run.count_from, run.cluster.nodes(), PossibleEvents::default())
+    };
+    Some(results.into_iter().map(record).collect())
+}
+
+/// Lets monitors lose their role in long faults, if the topology says so.
+pub(super) fn with_monitor_lease(
+    mut faults: Vec<(Time, FaultEvent)>,
+    scenario: &Scenario,
+) -> Vec<(Time, FaultEvent)> {
+    if let Some(lease) = scenario.topology_properties().monitor_lease {
+        apply_monitor_lease(&mut faults, lease, scenario.cluster());
+    }
+    faults
 }
 
 /// Converts the result of a run to the record that is kept.

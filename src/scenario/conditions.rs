@@ -9,6 +9,7 @@ use crate::engine::traits::Latency;
 use crate::error::{Error, SourceLocation};
 use crate::faults::{FaultConfig, FaultReadContext};
 use crate::latencies::LatencyDistribution;
+use crate::units::time::Span;
 
 crate::table! {
     /// How the network and the processes behave.
@@ -79,7 +80,7 @@ impl Conditions {
 }
 
 /// Replaces the conditions of a scenario by built-in ones. Its `[network]` loses its own latency and packet loss.
-pub(crate) fn use_conditions(document: &mut Document, name: &str) -> Result<(), Error> {
+fn use_conditions(document: &mut Document, name: &str) -> Result<(), Error> {
     replace_conditions(document, name, ValueKind::Text(name.to_owned()))
 }
 
@@ -108,6 +109,27 @@ impl Scenario {
     pub(crate) fn own_faults(&self) -> &[FaultConfig] {
         let of_conditions = self.conditions.as_ref().map_or(0, |conditions| conditions.faults.len());
         &self.faults[..self.faults.len().saturating_sub(of_conditions)]
+    }
+
+    /// What sentences call the fault at this position.
+    pub(crate) fn fault_name(&self, position: usize) -> String {
+        let of_conditions = position.checked_sub(self.own_faults().len()).zip(self.conditions.as_ref());
+        match of_conditions {
+            Some((position, conditions)) => conditions.faults[position].name.clone(),
+            None => format!("the {} in faults.{position}", self.faults[position].kind()),
+        }
+    }
+
+    /// Whether the rates of the faults in its conditions are estimates.
+    pub(crate) fn has_estimated_faults(&self) -> bool {
+        self.conditions.as_ref().is_some_and(|conditions| conditions.estimated)
+    }
+
+    /// Whether runs are too short for some faults: those of the conditions, and its own that a node has at most daily.
+    pub(crate) fn has_rare_faults(&self) -> bool {
+        let mut periods = self.own_faults().iter().filter_map(|fault| fault.disturbance_timing()?.period());
+        self.own_faults().len() < self.faults.len()
+            || periods.any(|period| period >= self.duration.max(Span::from_secs(86_400)))
     }
 
     /// The words with which results name the conditions: `on a quiet network`.

@@ -350,11 +350,23 @@ impl Scenario {
 
     /// What is known to be wrong with the values of the parameters, unless all have their defaults.
     pub(crate) fn traps(&self) -> Vec<String> {
-        if self.changed_parameters().is_empty() {
-            return Vec::new();
-        }
-        let values = Values::of(&self.parameters);
-        let broken = self.rules.iter().filter(|rule| rule.applies_to(&values));
-        broken.filter_map(|rule| Some(rule.error.as_ref().or(rule.warning.as_ref())?.0.clone())).collect()
+        self.broken_rules()
+            .filter_map(|rule| Some(rule.error.as_ref().or(rule.warning.as_ref())?.0.clone()))
+            .collect()
+    }
+
+    /// Whether one of these traps depends on a parameter with one of these names, or on the key that it stands for.
+    pub(crate) fn has_trap_about(&self, names: &[&str]) -> bool {
+        let is_named = |one: &&Parameter| {
+            names.contains(&&*one.name)
+                || one.equals.paths.iter().any(|path| names.contains(&&*path.steps.join(".")))
+        };
+        let mut paths = self.broken_rules().flat_map(|rule| &rule.when.paths);
+        paths.any(|path| self.parameters.iter().filter(is_named).any(|one| one.name == path.steps.join(".")))
+    }
+
+    fn broken_rules(&self) -> impl Iterator<Item = &Rule> {
+        let (is_changed, values) = (!self.changed_parameters().is_empty(), Values::of(&self.parameters));
+        self.rules.iter().filter(move |rule| is_changed && rule.applies_to(&values))
     }
 }

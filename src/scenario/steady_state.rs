@@ -42,10 +42,18 @@ impl Scenario {
 
     /// Whether a fault disturbs living nodes once per run, however long the run is. False positives then have no rate.
     pub(crate) fn has_one_off_fault(&self) -> bool {
-        let effective = self.faults.iter().filter(|fault| !self.has_no_effect(fault));
-        effective
-            .filter_map(FaultConfig::disturbance_timing)
-            .any(|timing| timing.is_one_off(self.warmup..self.duration))
+        self.one_off_faults().next().is_some()
+    }
+
+    /// The positions of these faults.
+    pub(crate) fn one_off_faults(&self) -> impl Iterator<Item = usize> {
+        (0..self.faults.len()).filter(|position| {
+            let fault = &self.faults[*position];
+            !self.has_no_effect(fault)
+                && fault
+                    .disturbance_timing()
+                    .is_some_and(|timing| timing.is_one_off(self.warmup..self.duration))
+        })
     }
 
     /// How long a crashed node is silent before the detector suspects it, if that is known in advance.

@@ -14,15 +14,7 @@ use crate::units::time::Span;
 impl Scenario {
     /// Warnings about settings that are valid but probably not intended.
     pub(crate) fn warnings(&self) -> Vec<String> {
-        let mut warnings = self.traps();
-        let interval = self.heartbeat_timing().interval;
-        if let Some(silence) = self.detector_silence().filter(|_| self.has_too_short_timeout()) {
-            warnings.push(format!(
-                "a timeout of {} is too short for heartbeats every {interval}: living nodes will be declared dead \
-                 between two heartbeats",
-                self.as_written(silence.max)
-            ));
-        }
+        let mut warnings = [self.traps(), self.timeout_warnings()].concat();
         let min_timeout = self.detector_silence().map(|silence| silence.min);
         if let Some(timeout) =
             min_timeout.filter(|timeout| !self.detector.is_disabled() && *timeout >= self.duration)
@@ -31,13 +23,6 @@ impl Scenario {
                 "a timeout of {} is not shorter than a run of {}: no crash can be detected",
                 self.as_written(timeout),
                 self.duration
-            ));
-        }
-        if let Some(timeout) = self.heartbeat_timing().probe_timeout
-            && 2.0 * self.network.default.latency.quantile(0.5) > timeout.seconds()
-        {
-            warnings.push(format!(
-                "the probe_timeout of {timeout} is shorter than most round trips: living nodes will be declared dead"
             ));
         }
         if matches!(self.topology, TopologyConfig::Hierarchical(_)) && self.members.regions.is_empty() {
@@ -51,6 +36,27 @@ impl Scenario {
         warnings.extend(self.faults.iter().filter_map(|fault| self.fault_warning(fault)));
         if self.faults.is_empty() {
             warnings.push("this scenario has no faults, so there is no crash to detect".to_owned());
+        }
+        warnings
+    }
+
+    /// The warnings about timeouts that expire although nothing is wrong.
+    pub(crate) fn timeout_warnings(&self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        let interval = self.heartbeat_timing().interval;
+        if let Some(silence) = self.detector_silence().filter(|_| self.has_too_short_timeout()) {
+            warnings.push(format!(
+                "a timeout of {} is too short for heartbeats every {interval}: living nodes will be declared dead \
+                 between two heartbeats",
+                self.as_written(silence.max)
+            ));
+        }
+        if let Some(timeout) = self.heartbeat_timing().probe_timeout
+            && 2.0 * self.network.default.latency.quantile(0.5) > timeout.seconds()
+        {
+            warnings.push(format!(
+                "the probe_timeout of {timeout} is shorter than most round trips: living nodes will be declared dead"
+            ));
         }
         warnings
     }

@@ -5,16 +5,22 @@ use crate::engine::traits::Capacity;
 use crate::scenario::Scenario;
 use crate::units::numbers::{format_number, format_seconds};
 
+/// The messages that the busiest observer receives in an interval, and the seconds that it needs for each.
+fn load(scenario: &Scenario) -> Option<(f64, f64)> {
+    let Capacity { per_message, .. } = scenario.topology_properties().capacity?;
+    let messages = scenario.topology_model().traffic?.received_per_observer?;
+    Some((messages * (scenario.network.channels.len() as f64).max(1.0), per_message.seconds()))
+}
+
+/// Whether it receives more messages than it can process.
+pub(crate) fn is_overloaded(scenario: &Scenario) -> bool {
+    let interval = scenario.heartbeat_timing().interval.seconds();
+    load(scenario).is_some_and(|(messages, per_message)| messages * per_message > interval)
+}
+
 /// Claims about the busiest observer. Empty if messages take no time.
 pub(super) fn capacity_claims(scenario: &Scenario) -> Vec<TheoryClaim> {
-    let traffic = scenario.topology_model().traffic;
-    let (Some(Capacity { per_message, .. }), Some(messages)) =
-        (scenario.topology_properties().capacity, traffic.and_then(|traffic| traffic.received_per_observer))
-    else {
-        return Vec::new();
-    };
-    let channels = (scenario.network.channels.len() as f64).max(1.0);
-    let (messages, per_message) = (messages * channels, per_message.seconds());
+    let Some((messages, per_message)) = load(scenario) else { return Vec::new() };
     let interval = scenario.heartbeat_timing().interval.seconds();
     let busy = messages * per_message / interval;
     let claim = |what: &str, unit, formula: &str, numbers: String, value| {

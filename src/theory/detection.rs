@@ -27,7 +27,7 @@ pub(super) fn detection_claims(scenario: &Scenario) -> Vec<TheoryClaim> {
         DetectionModel::Probes { others, round_robin, suspicion_timeout } => {
             swim::detection_claims(scenario, ProbedMembers { count: others, round_robin }, suspicion_timeout)
         }
-        DetectionModel::ElectionTimeout { min, max, followers, also_probe } => {
+        DetectionModel::ElectionTimeout { min, max, followers, also_probe, .. } => {
             leader::detection_claims(scenario, MinMax { min, max }, (followers, also_probe))
         }
         DetectionModel::Unknown(why) => Err(why.to_owned()),

@@ -177,7 +177,22 @@ pub(crate) enum DetectionModel {
         followers: u32,
         /// Whether followers also probe the leader. Then only its replies count.
         also_probe: bool,
+        /// How many followers must lose contact with the leader before a node is declared dead.
+        quorum: u32,
     },
     /// There is no formula, for this reason.
     Unknown(&'static str),
+}
+
+impl DetectionModel {
+    /// How many observers decide about a node together, and how many of them must miss it.
+    pub(crate) fn observers_and_quorum(self) -> (u32, u32) {
+        match self {
+            DetectionModel::Observers { observers, quorum, .. }
+            | DetectionModel::ElectionTimeout { followers: observers, quorum, .. } => {
+                (observers, quorum.min(observers))
+            }
+            _ => (1, 1),
+        }
+    }
 }

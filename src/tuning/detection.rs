@@ -1,46 +1,96 @@
 //! The detection time of a single crash of a machine, in seconds.
 
-use super::disturbances::Latencies;
-use super::goals::{Bounds, DetectionGoal};
-use super::watch::Watch;
+use super::assessment::Simulator;
+use super::goals::DetectionGoal;
+use super::settings::{Setting, Settings};
+use crate::engine::traits::Latency;
+use crate::error::Error;
 use crate::faults::FaultConfig;
+use crate::latencies::LatencyDistribution;
 use crate::metrics::{CrashDuration, DetectedBy, RunRecord, Statistic};
 use crate::scenario::Scenario;
-use crate::statistics::{self, observations_to_bound};
-use crate::topologies::{DetectionModel, TopologyModel};
-use crate::units::range::MinMax;
+use crate::statistics::{self, Bounds, observations_to_bound};
+use crate::theory::{Prediction, Watch};
+use crate::topologies::DetectionModel;
+use crate::units::time::Span;
 
-/// Gossip is simulated with at most this many members, because its cost grows with the square of their number.
-const MAX_GOSSIP_MEMBERS: u32 = 50;
+const MIN_CRASHES: u64 = 400;
 
-/// The time in which gossip reaches this many times as many members.
-pub(super) fn gossip_time(topology: &TopologyModel, factor: f64) -> f64 {
-    topology.heartbeat_schedule.interval.seconds() * libm::log(factor)
-        / libm::log(1.0 + topology.cost.tables.max(1.0))
+/// What simulated crashes show.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Detection {
+    /// The statistic that the goal names.
+    pub time: Bounds,
+    /// The number of crashes.
+    pub crashes: usize,
+    /// The share of them that was never detected.
+    pub undetected: f64,
 }
 
-/// Whether [`calculated`] is right for a scenario. Otherwise it is a first guess that needs a simulation.
-pub(super) fn has_formula(scenario: &Scenario) -> bool {
+/// Simulates enough crashes to judge a goal.
+pub(super) fn simulate(
+    settings: &Settings,
+    setting: &Setting,
+    goal: &DetectionGoal,
+    simulator: &mut dyn Simulator,
+) -> Result<Detection, Error> {
+    let scenario = settings.with(&setting.assignments)?;
+    if has_special_crashes(&scenario) {
+        return Ok(Detection::of(&simulator.runs(scenario)?, goal));
+    }
+    let mut with_crashes = |crashes: u64, expected: f64| -> Result<Detection, Error> {
+        let changes =
+            [setting.assignments.clone(), crash_experiment(&scenario, goal, crashes, expected)].concat();
+        Ok(Detection::of(&simulator.runs(settings.with(&changes)?)?, goal))
+    };
+    let crashes = match goal.statistic {
+        Statistic::Quantile(level @ ..1.0) => observations_to_bound(level).max(MIN_CRASHES),
+        _ => MIN_CRASHES,
+    };
+    let watch = Watch::of(&scenario);
+    let expected = watch.timeout + watch.wait + 5.0 * watch.gap;
+    let mut detection = with_crashes(crashes, expected)?;
+    if detection.undetected > 0.0 && detection.time.high.is_infinite() {
+        // The nodes may only have restarted too soon.
+        detection = with_crashes(crashes, 8.0 * expected)?;
+    } else if needs_more_crashes(detection.time, goal) {
+        detection = with_crashes(4 * crashes, expected)?;
+    }
+    if goal.statistic == Statistic::Quantile(1.0) && goal.detected_by == DetectedBy::Authority {
+        detection.time.high = latest(scenario).unwrap_or(f64::INFINITY).max(detection.time.value);
+    }
+    Ok(detection)
+}
+
+/// Whether only a wide interval keeps a setting from meeting the goal. With few crashes, the slowest one is the upper limit.
+fn needs_more_crashes(time: Bounds, goal: &DetectionGoal) -> bool {
+    let is_open = |limit: f64| time.value < limit && limit <= time.high;
+    let is_wide = time.high > 1.03 * time.value && time.high.is_finite();
+    is_wide && (is_open(goal.limit.seconds()) || is_open(goal.limit_with_margin()))
+}
+
+/// The maximum detection time according to theory. No simulation shows a maximum.
+fn latest(mut scenario: Scenario) -> Option<f64> {
     /// With more packet loss, lost votes and reports delay the detection too often.
     const MAX_LOSS: f64 = 0.001;
-    let (topology, detector) = (scenario.topology_model(), scenario.detector.kind.implementation());
-    let is_simple = match topology.detection {
-        DetectionModel::Observers { quorum: 1, .. } => true,
-        DetectionModel::Observers { .. } | DetectionModel::Reports { .. } => {
-            scenario.network.default.packet_loss() <= MAX_LOSS
-        }
-        _ => false,
-    };
-    is_simple
-        && !detector.learns()
-        && (topology.probe_timeout.is_none() || topology.heartbeat_schedule.has_no_jitter())
-        && scenario.network.channels.is_empty()
-        && scenario.topology_properties().capacity.is_none()
+    let is_direct =
+        matches!(scenario.topology_model().detection, DetectionModel::Observers { quorum: 1, .. });
+    let delivery = &mut scenario.network.default;
+    if scenario.detector.kind.implementation().learns() || !is_direct && delivery.packet_loss() > MAX_LOSS {
+        return None;
+    }
+    // Lost heartbeats only shorten the time. The last one, and a vote or a report, can have the longest latency.
+    let latencies = delivery.latency.quantile(1.0 - 1e-9) * if is_direct { 1.0 } else { 2.0 };
+    (delivery.latency, delivery.loss, delivery.bursts) =
+        (LatencyDistribution::constant(Span::ZERO), 0.0, None);
+    scenario.faults.clear();
+    let prediction = Prediction::of(&scenario);
+    Some(prediction.latest.number().filter(|_| prediction.detected_by == DetectedBy::Authority)? + latencies)
 }
 
 /// Whether a scenario is about crashes that may go undetected, because nodes restart or monitors crash. The crashes of a
 /// real system and of leaders are only examples.
-pub(super) fn has_special_crashes(scenario: &Scenario) -> bool {
+fn has_special_crashes(scenario: &Scenario) -> bool {
     let is_special = |fault: &FaultConfig| {
         let crash = fault.crash_profile();
         let affects_observers =
@@ -50,112 +100,6 @@ pub(super) fn has_special_crashes(scenario: &Scenario) -> bool {
     scenario.parameters.is_empty() && scenario.faults.iter().any(is_special)
 }
 
-/// The detection time is timeout + wait + latency − age of the last heartbeat. Lost heartbeats would only shorten it.
-pub(super) fn calculated(
-    scenario: &Scenario,
-    watch: &Watch,
-    latency: &Latencies,
-    goal: &DetectionGoal,
-) -> Bounds {
-    let topology = scenario.topology_model();
-    let (mut timeout, mut wait, mut order) = (watch.timeout, watch.wait, (1, 1));
-    let message = latency.typical[7];
-    match topology.detection {
-        DetectionModel::Observers { observers, quorum, independent_phases } => {
-            let rank = match goal.detected_by {
-                DetectedBy::Authority => quorum,
-                DetectedBy::First => 1,
-                DetectedBy::Majority => observers / 2 + 1,
-                DetectedBy::All => observers,
-            };
-            if independent_phases {
-                order = (rank, observers);
-            } else if rank > 1 {
-                (timeout, wait) = (timeout + wait + message, 0.0);
-            }
-            timeout += if quorum > 1 { message } else { 0.0 };
-        }
-        DetectionModel::Reports { interval, waits_for_next } => {
-            timeout += message;
-            wait += if waits_for_next { interval.seconds() } else { 0.0 };
-        }
-        DetectionModel::ElectionTimeout { max, .. } => (timeout, wait) = (max.seconds(), 0.0),
-        DetectionModel::Probes { .. } | DetectionModel::Unknown(_) => timeout += 5.0 * watch.gap,
-    }
-    let gap = watch.mean_gap;
-    let latencies = if watch.starts_on_arrival {
-        &latency.ranges[..]
-    } else {
-        &[(MinMax { min: 0.0, max: 2.0 * message }, 1.0)]
-    };
-    let ends: [fn(&MinMax) -> f64; 2] = [|range| range.min, |range| range.max];
-    let [low, high] = ends.map(|end| {
-        let later_than = |time: f64| {
-            let of_range = |(range, share): &(MinMax, f64)| {
-                share * sum_below(timeout + wait + end(range) - time, gap, wait)
-            };
-            fewer_succeed(order, latencies.iter().map(of_range).sum())
-        };
-        let longest = latencies.iter().map(|(range, _)| end(range)).fold(0.0, f64::max);
-        statistic(
-            goal.statistic,
-            later_than,
-            MinMax { min: (timeout - gap).max(0.0), max: timeout + wait + longest },
-        )
-    });
-    Bounds { low, value: f64::midpoint(low, high), high }
-}
-
-/// The probability that the sum of two uniform times, up to `one` and up to `other`, is below `limit`.
-fn sum_below(limit: f64, one: f64, other: f64) -> f64 {
-    if other == 0.0 {
-        return (limit / one).clamp(0.0, 1.0);
-    }
-    let limit = limit.min(one + other);
-    let triangle = |side: f64| side.max(0.0) * side / 2.0;
-    (triangle(limit) - triangle(limit - one) - triangle(limit - other)) / (one * other)
-}
-
-/// The probability that fewer than `needed` of `all` independent attempts succeed, if each fails with this probability.
-fn fewer_succeed((needed, all): (u32, u32), failure: f64) -> f64 {
-    if all == 1 || failure <= 0.0 || failure >= 1.0 {
-        return failure;
-    }
-    let (mut sum, mut logarithm) = (0.0, f64::from(all) * libm::log(failure));
-    for successes in 0..needed {
-        sum += libm::exp(logarithm);
-        logarithm +=
-            libm::log(f64::from(all - successes) / f64::from(successes + 1) * (1.0 - failure) / failure);
-    }
-    sum
-}
-
-/// A statistic of a time in a range, from the probability that it is later than a given one.
-fn statistic(
-    statistic: Statistic,
-    later_than: impl Fn(f64) -> f64,
-    MinMax { min: mut low, max: mut high }: MinMax,
-) -> f64 {
-    const STEPS: u32 = 200;
-    match statistic {
-        Statistic::Quantile(1.0) => high,
-        Statistic::Quantile(level) => {
-            while high - low > 1e-6 * high {
-                let middle = f64::midpoint(low, high);
-                *(if later_than(middle) > 1.0 - level { &mut low } else { &mut high }) = middle;
-            }
-            high
-        }
-        Statistic::Mean => {
-            // The steps grow, because the latency may have a long tail.
-            let time = |step: u32| low + (high - low) * libm::pow(f64::from(step) / f64::from(STEPS), 4.0);
-            let area =
-                |step| (time(step + 1) - time(step)) * later_than(f64::midpoint(time(step), time(step + 1)));
-            low + (0..STEPS).map(area).sum::<f64>()
-        }
-    }
-}
-
 /// The size of the cluster in which crashes are simulated.
 fn simulated_members(scenario: &Scenario) -> u32 {
     let cluster = scenario.cluster();
@@ -163,32 +107,35 @@ fn simulated_members(scenario: &Scenario) -> u32 {
         _ if !scenario.network.links.is_empty() => u32::MAX,
         // Only the observers of a peer matter.
         DetectionModel::Observers { observers, .. } if cluster.monitors == 0 => observers + 1,
-        DetectionModel::Unknown(_) => MAX_GOSSIP_MEMBERS,
         _ => u32::MAX,
     })
 }
 
-/// The changes to a scenario that replace its faults by enough crashes to judge a goal. `expected` is about the longest
+/// The changes to a scenario that replace its faults by at least `needed` crashes. `expected` is about the longest
 /// detection time.
-pub(super) fn crash_experiment(scenario: &Scenario, goal: &DetectionGoal, expected: f64) -> Vec<String> {
+fn crash_experiment(scenario: &Scenario, goal: &DetectionGoal, needed: u64, expected: f64) -> Vec<String> {
     const RUNS: u64 = 2;
     let topology = scenario.topology_model();
     let interval = topology.heartbeat_schedule.interval.seconds();
-    let needed = match goal.statistic {
-        Statistic::Quantile(level @ ..1.0) => observations_to_bound(level).max(400),
-        _ => 400,
-    };
     let members = simulated_members(scenario);
     // How long a crash and the rest after it last, in detection times. Split votes delay a new leader.
     let (nodes, rounds, length, rest) = match topology.detection {
         DetectionModel::ElectionTimeout { .. } => {
-            ("leader".to_owned(), needed * u64::from(40 / members).max(1), 4.0, 1.5)
+            // The time is very random, so more crashes are simulated where they are cheap.
+            let factor = 400.0 / f64::from(members) / Watch::of(scenario).heartbeats.max(10.0);
+            ("leader".to_owned(), needed * (factor as u64).max(1), 3.0, 1.0)
         }
         DetectionModel::Observers { .. } if scenario.cluster().monitors == 0 => {
             ("random:1".to_owned(), needed, 1.5, 0.0)
         }
+        // A limit for the verdicts would let crashes wait for each other.
+        _ if scenario.verdict.policy.is_some_and(|policy| policy.limit.is_some()) => {
+            ("random:1".to_owned(), needed, 1.5, 0.0)
+        }
         detection => {
-            let at_once = u64::from(members / 10).clamp(1, needed / RUNS);
+            let are_independent =
+                scenario.cluster().non_members() > 0 && scenario.topology_properties().capacity.is_none();
+            let at_once = u64::from(members / if are_independent { 2 } else { 10 }).clamp(1, needed / RUNS);
             let rest = if matches!(detection, DetectionModel::Probes { .. }) { 0.5 } else { 0.0 };
             (format!("random:{at_once}"), needed.div_ceil(at_once), 1.5, rest)
         }
@@ -219,22 +166,19 @@ pub(super) fn crash_experiment(scenario: &Scenario, goal: &DetectionGoal, expect
     changes
 }
 
-/// The detection time in these runs, and the share of crashes that were never detected.
-pub(super) fn simulated(scenario: &Scenario, records: &[RunRecord], goal: &DetectionGoal) -> (Bounds, f64) {
-    let runs = CrashDuration::Detection(goal.detected_by).samples(records);
-    let all = runs.concat();
-    let undetected = all.iter().filter(|time| time.is_infinite()).count() as f64 / all.len().max(1) as f64;
-    let estimate = match goal.statistic {
-        Statistic::Quantile(level) => statistics::quantile(&runs, level),
-        Statistic::Mean if undetected > 0.0 => None,
-        Statistic::Mean => statistics::ratio(
-            &runs.iter().map(|run| (run.iter().sum(), run.len() as f64)).collect::<Vec<_>>(),
-        ),
-    };
-    let (mut time, topology) = (Bounds::from(estimate), scenario.topology_model());
-    if let (DetectionModel::Unknown(_), Some(run)) = (topology.detection, records.first()) {
-        // In the full cluster, the last heartbeat takes longer to reach all members.
-        time.high += gossip_time(&topology, f64::from(scenario.cluster().nodes()) / run.nodes);
+impl Detection {
+    fn of(records: &[RunRecord], goal: &DetectionGoal) -> Detection {
+        let runs = CrashDuration::Detection(goal.detected_by).samples(records);
+        let all = runs.concat();
+        let undetected =
+            all.iter().filter(|time| time.is_infinite()).count() as f64 / all.len().max(1) as f64;
+        let estimate = match goal.statistic {
+            Statistic::Quantile(level) => statistics::quantile(&runs, level),
+            Statistic::Mean if undetected > 0.0 => None,
+            Statistic::Mean => statistics::ratio(
+                &runs.iter().map(|run| (run.iter().sum(), run.len() as f64)).collect::<Vec<_>>(),
+            ),
+        };
+        Detection { time: estimate.into(), crashes: all.len(), undetected }
     }
-    (time, undetected)
 }

@@ -1,49 +1,81 @@
-//! The goals of a search: a limit for the detection time and a limit for false positives.
+//! The goals of a search.
 
 use std::fmt;
 
 use crate::config::{closest_match, written_as_text};
-use crate::error::printable;
+use crate::error::{Error, printable};
 use crate::metrics::{DetectedBy, Statistic};
-use crate::statistics::Estimate;
 use crate::units::time::Span;
 
-/// Both goals. Either can be missing.
+/// All goals. Each can be missing.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Goals {
     /// The limit for the detection time.
     pub detection: Option<DetectionGoal>,
     /// The limit for false positives.
     pub false_positives: Option<FalsePositivesGoal>,
+    /// A pause or an outage of this length must cause no false positive.
+    pub survival: Option<Span>,
+    /// The limit for messages.
+    pub messages: Option<MessagesGoal>,
 }
 
-/// A value with the limits of its uncertainty. A goal is met only if `high` meets it.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Bounds {
-    /// The lower limit.
-    pub low: f64,
-    /// The estimate.
-    pub value: f64,
-    /// The upper limit; infinite if there is none.
-    pub high: f64,
+/// What a goal is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum GoalKind {
+    Detection,
+    FalsePositives,
+    Survival,
+    Messages,
 }
 
-impl Bounds {
-    /// The same in another unit.
-    pub fn times(self, factor: f64) -> Bounds {
-        Bounds { low: self.low * factor, value: self.value * factor, high: self.high * factor }
+impl GoalKind {
+    pub(crate) const ALL: [GoalKind; 4] =
+        [GoalKind::Detection, GoalKind::FalsePositives, GoalKind::Survival, GoalKind::Messages];
+}
+
+impl Goals {
+    /// How many goals there are.
+    pub(crate) fn count(&self) -> usize {
+        let given = [
+            self.detection.is_some(),
+            self.false_positives.is_some(),
+            self.survival.is_some(),
+            self.messages.is_some(),
+        ];
+        given.into_iter().filter(|is_given| *is_given).count()
     }
-}
 
-impl From<Option<Estimate>> for Bounds {
-    fn from(estimate: Option<Estimate>) -> Bounds {
-        let interval = estimate.and_then(|estimate| estimate.interval);
-        Bounds {
-            low: interval.map_or(0.0, |interval| interval.low.max(0.0)),
-            value: estimate.map_or(f64::INFINITY, |estimate| estimate.value),
-            high: interval.map_or(f64::INFINITY, |interval| interval.high),
+    /// Returns an error if the goals make no sense. `has_values` says whether the user has named values to try.
+    pub(crate) fn check(&self, has_values: bool) -> Result<(), Error> {
+        if self.survival == Some(Span::ZERO) {
+            return Err(
+                Error::invalid("--survive must be greater than 0s").with_help("write it like --survive 60s")
+            );
         }
+        if has_values && self.count() == 0 {
+            let help = "add a goal such as --detect 30s, or review one setting with --set";
+            return Err(Error::invalid("--over has no effect without a goal").with_help(help));
+        }
+        Ok(())
     }
+
+    /// Says which statistic of the detection time is shown.
+    pub(crate) fn detection_or_default(&self) -> DetectionGoal {
+        self.detection.unwrap_or(DetectionGoal::NONE)
+    }
+
+    /// Says in which unit false positives are shown.
+    pub(crate) fn rate_or_default(&self) -> FalsePositivesGoal {
+        self.false_positives.unwrap_or(FalsePositivesGoal::NONE)
+    }
+}
+
+/// A limit for the messages of the whole cluster. It is parsed from a text such as `< 100/s`.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct MessagesGoal {
+    pub(crate) per_s: f64,
 }
 
 /// A limit for the detection time. It is parsed from a text such as `< 30s` (in 99 % of the cases), `mean < 5s` or
@@ -84,7 +116,7 @@ const STATISTICS: [(&str, Statistic); 6] = [
 
 impl DetectionGoal {
     /// What is shown if there is no goal.
-    pub(crate) const NONE: DetectionGoal = DetectionGoal {
+    const NONE: DetectionGoal = DetectionGoal {
         detected_by: DetectedBy::Authority,
         statistic: Statistic::Quantile(0.99),
         limit: Span::LONGEST,
@@ -113,6 +145,11 @@ impl DetectionGoal {
         Ok(goal)
     }
 
+    /// The seconds that a recommendation may use, unless only the last 5 % meet the other goals.
+    pub(super) fn limit_with_margin(&self) -> f64 {
+        0.95 * self.limit.seconds()
+    }
+
     /// What is limited, as the user writes it: `p99`, `majority mean`.
     pub(crate) fn label(&self) -> String {
         let words = [word_for(self.detected_by, &OBSERVERS), word_for(self.statistic, &STATISTICS)];
@@ -122,7 +159,7 @@ impl DetectionGoal {
 
 impl FalsePositivesGoal {
     /// What is shown if there is no goal.
-    pub(crate) const NONE: FalsePositivesGoal =
+    const NONE: FalsePositivesGoal =
         FalsePositivesGoal { limit: f64::INFINITY, is_per_node: false, period_days: 30.0 };
 
     /// Parses `< 1/month` or `< 0.1/node-year`.
@@ -156,6 +193,29 @@ impl FalsePositivesGoal {
     /// The unit: `month`, `node-year`.
     pub(crate) fn unit(&self) -> String {
         format!("{}{}", if self.is_per_node { "node-" } else { "" }, word_for(self.period_days, &PERIODS))
+    }
+}
+
+impl MessagesGoal {
+    fn read(text: &str) -> Result<MessagesGoal, String> {
+        let (left, right) = split_comparison(text);
+        match right.strip_suffix("/s").and_then(|number| number.trim().parse::<f64>().ok()) {
+            Some(per_s) if left.is_empty() && per_s > 0.0 && per_s.is_finite() => Ok(MessagesGoal { per_s }),
+            _ => Err(format!("`{}` is not a rate of messages; write it like \"< 100/s\"", printable(text))),
+        }
+    }
+
+    /// Whether a simulated rate is below it. A few replies are missing in any simulation with packet loss.
+    pub(crate) fn allows(&self, per_s: f64) -> bool {
+        1.005 * per_s < self.per_s
+    }
+}
+
+written_as_text!(MessagesGoal);
+
+impl fmt::Display for MessagesGoal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "< {}/s", self.per_s)
     }
 }
 

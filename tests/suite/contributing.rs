@@ -4,6 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use crate::fault_sampling::Experiment;
 use crate::program::{project, scratch};
 
 /// The pages, and the sections of them in which the examples are.
@@ -81,4 +82,8 @@ fn the_recipes_work_to_the_letter() {
         shell.args(["-c", &command]).current_dir(&folder).env("CARGO_TARGET_DIR", target);
         assert!(shell.status().expect("a shell can be started").success(), "{command}");
     }
+
+    // A new topology needs no formula for its false positives.
+    let ring = ["topology={kind='ring'}", "detector={kind='timeout',timeout='3500ms'}"];
+    Experiment::new(&target.join("debug/hbsim"), &ring).assert_agreement();
 }

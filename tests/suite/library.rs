@@ -71,7 +71,7 @@ fn the_example_prints_the_same_bytes_as_hbsim_tune() {
         example.exists(),
         "cargo test builds the examples only without a filter; use cargo build --examples"
     );
-    let command = hbsim(&["tune", "kafka-consumer", "--detect", "< 1m", "--false-positives", "< 1/month"]);
+    let command = hbsim(&["tune", "kafka-consumer", "--detect", "< 40s", "--false-positives", "< 1/month"]);
     assert!(command.stdout.starts_with("Use "), "{}", command.stdout);
     assert_eq!(run(&mut Command::new(example)).stdout, command.stdout);
 }
@@ -133,7 +133,6 @@ fn requests_that_the_command_line_cannot_express_get_a_clear_error() {
     let scenario = input(SMALL);
     for (request, reason) in [
         (json!({ "compare": { "scenarios": [] } }), "there is nothing to compare"),
-        (json!({ "tune": { "scenario": scenario } }), "there is no goal"),
         (json!({ "measure": {} }), "there is no log"),
         (json!({ "why": { "scenario": scenario, "crash": 0 } }), "they are numbered from 1"),
         (json!({ "why": { "scenario": scenario, "crash": 1, "wrong_opinion": 1 } }), "only one event"),

@@ -11,6 +11,7 @@ mod determinism;
 #[cfg(unix)]
 mod documents;
 mod fast_path;
+mod fault_sampling;
 mod golden;
 mod known_answers;
 mod layers;

@@ -32,9 +32,69 @@ fn false_positives(system: &str, conditions: &str, changes: &[String], seconds: 
     simulate(system, conditions, &[changes, &run].concat(), Metric::FalsePositives)
 }
 
+/// Questions of operators: a system, its nodes, the conditions and two goals. Then the changes that `tune` recommends.
+const QUESTIONS: [(&str, Option<&str>); 20] = [
+    ("kafka-consumer 100 zone 40s 1/quarter", Some("session.timeout.ms=38s")),
+    ("kafka-consumer 30 zone 60s 1/month", KEEP),
+    ("kubernetes-node 100 zone 60s 1/month", KEEP),
+    ("kubernetes-liveness 20 zone 60s 1/month", Some("failureThreshold=5")),
+    ("kafka-broker-kraft 6 zone 15s 1/month", KEEP),
+    ("elasticsearch 12 zone 45s 1/month", KEEP),
+    ("etcd-raft 3 rack 5s 1/month", KEEP),
+    ("hdfs-datanode 200 rack 10m 1/year", Some("dfs.namenode.heartbeat.recheck-interval=200s")),
+    ("haproxy 10 rack 10s 1/month", Some("inter=1s fall=4")),
+    ("consul-check 30 zone 60s 1/month", Some("interval=5s failures_before_critical=3")),
+    ("aws-target 12 zone 60s 1/month", Some("HealthCheckIntervalSeconds=15s UnhealthyThresholdCount=3")),
+    ("docker-swarm 20 rack 30s 1/month", KEEP),
+    ("memberlist-lan 50 rack 30s 1/week", Some("SuspicionMult=12")),
+    ("ceph-osd 36 rack 30s 1/month", KEEP),
+    ("zookeeper-session 20 rack 40s 1/month", KEEP),
+    ("redis-sentinel 3 zone 15s 1/quarter", Some("down-after-milliseconds=13s")),
+    ("mongodb 3 zone 15s 1/month", KEEP),
+    ("cassandra 12 zone 30s 1/month", KEEP),
+    ("bfd 8 rack 1s 2/month", None),
+    ("akka-cluster 9 zone 20s 1/week", None),
+];
+const KEEP: Option<&str> = Some("");
+
+fn texts(list: &Value) -> Vec<&str> {
+    list.as_array().expect("a list").iter().map(|text| text.as_str().expect("a text")).collect()
+}
+
+#[test]
+fn answers_to_operators_change_only_what_misses_a_goal_and_do_not_contradict_themselves() {
+    for (question, expected) in QUESTIONS {
+        let words: Vec<&str> = question.split(' ').collect();
+        let [system, nodes, conditions, detect, rate] = words[..] else { panic!("{question}") };
+        let cluster = [system, "--nodes", nodes, "--in", conditions];
+        let goals = ["--detect", detect, "--false-positives", rate, "--format", "json"];
+        let output = hbsim(&[&["tune"], &cluster[..], &goals].concat());
+        let result: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
+        let (current, recommendation) = (&result["current"], &result["recommendation"]);
+        assert_eq!(texts(&current["misses"]).is_empty(), expected == KEEP, "{question}");
+        assert_eq!(output.code, Some(expected.is_none().into()), "{question}");
+        let Some(expected) = expected else { continue };
+        let changes = texts(&recommendation["set"]);
+        assert_eq!(changes.join(" "), expected, "{question}");
+        assert_eq!(current == recommendation, changes.is_empty(), "{question}");
+
+        let seconds = |text: &str| text.parse::<Span>().expect("a duration").seconds();
+        let margin = if changes.is_empty() { 1.0 } else { 0.95 };
+        let limit: f64 = rate.split('/').next().and_then(|limit| limit.parse().ok()).expect("a number");
+        assert!(number(&recommendation["detection"]["high"]) < margin * seconds(detect), "{question}");
+        assert!(number(&recommendation["false_positives"]["high"]) < limit, "{question}");
+        assert!(texts(&recommendation["warnings"]).is_empty(), "{question}");
+        let warnings = |changes: &[&str]| {
+            let options: Vec<&str> = changes.iter().flat_map(|change| ["--set", change]).collect();
+            hbsim(&[&["check"], &cluster[..], &options].concat()).stderr
+        };
+        assert_eq!(warnings(&changes), warnings(&[]), "{question}");
+    }
+}
+
 /// Here false positives are frequent enough to count, also those by coincidences.
 #[test]
-fn calculated_false_positives_are_close_to_simulated_ones_and_never_lower() {
+fn the_upper_limits_of_presets_are_close_to_counted_false_positives_and_never_lower() {
     let outages = |mtbf, length| {
         format!("[[faults]]\nname='a'\nkind='partition'\nisolate='each'\nmtbf='{mtbf}'\nfor='{length}'\n")
     };
@@ -42,26 +102,31 @@ fn calculated_false_positives_are_close_to_simulated_ones_and_never_lower() {
         format!("[[faults]]\nname='b'\nkind='pause'\nnodes='{nodes}'\nmtbf='{mtbf}'\nfor='{length}'\n")
     };
     let mut wrong = Vec::new();
-    for (system, loss, faults, hours, max_factor) in [
-        ("vrrp", 0.08, String::new(), 2.0, 1.2),
-        ("vrrp", 0.0, outages("10m", "2.5s"), 1.0, 1.1),
-        ("vrrp", 0.0, pauses("everybody", "10m", "3s"), 1.0, 1.2),
-        ("vrrp", 0.03, outages("2m", "1.8s"), 2.0, 1.3),
-        ("vrrp", 0.03, pauses("each", "2m", "2.4s"), 2.0, 1.3),
-        ("vrrp", 0.0, outages("1m", "1.4s") + &pauses("each", "1m", "2s"), 2.0, 1.6),
-        ("kubernetes-node", 0.0, pauses("everybody", "1h", "47s"), 10.0, 1.5),
-        ("haproxy network={}", 0.02, outages("10m", "7s"), 2.0, 1.3),
-        // The calculation knows no retransmission within a check. Here it is only an upper limit.
-        ("haproxy", 0.02, outages("10m", "7s"), 2.0, f64::INFINITY),
-        ("kubernetes-node", 0.0, outages("1h", "27s") + &outages("2h", "60s"), 10.0, 1.5),
-        ("etcd-lease", 0.15, String::new(), 2.0, 10.0),
-        ("kubernetes-liveness", 0.0, pauses("everybody", "1h", "25s"), 10.0, 1.2),
-        ("elasticsearch", 0.0, outages("1h", "28s"), 1.0, 3.0),
-        ("redis-sentinel", 0.0, outages("1h", "40s"), 1.0, 1.2),
-        ("akka-cluster", 0.0, outages("30m", "8s") + &pauses("each", "30m", "8s"), 0.5, 1.3),
-        ("etcd-raft", 0.0, outages("5m", "3s") + &pauses("each", "5m", "1.5s"), 0.2, 3.0),
-        ("cassandra", 0.0, outages("1h", "40s"), 1.0, 1.3),
-        ("memberlist-lan", 0.0, outages("1h", "60s") + &pauses("each", "1h", "8s"), 1.0, 3.0),
+    for (system, loss, faults, hours) in [
+        ("vrrp", 0.08, String::new(), 2.0),
+        ("vrrp", 0.0, outages("10m", "2.5s"), 1.0),
+        ("vrrp", 0.0, pauses("everybody", "10m", "3s"), 1.0),
+        ("vrrp", 0.03, outages("2m", "1.8s"), 2.0),
+        ("vrrp", 0.03, pauses("each", "2m", "2.4s"), 2.0),
+        ("vrrp", 0.0, outages("1m", "1.4s") + &pauses("each", "1m", "2s"), 2.0),
+        ("kubernetes-node", 0.0, pauses("everybody", "1h", "47s"), 10.0),
+        ("haproxy network={}", 0.02, outages("10m", "7s"), 2.0),
+        ("haproxy", 0.02, outages("10m", "7s"), 2.0),
+        ("kubernetes-node", 0.0, outages("1h", "27s") + &outages("2h", "60s"), 10.0),
+        ("etcd-lease", 0.15, String::new(), 2.0),
+        ("kubernetes-liveness", 0.0, pauses("everybody", "1h", "25s"), 10.0),
+        ("elasticsearch", 0.0, outages("1h", "28s"), 1.0),
+        ("redis-sentinel", 0.0, outages("1h", "40s"), 1.0),
+        ("akka-cluster", 0.0, outages("30m", "8s") + &pauses("each", "30m", "8s"), 0.5),
+        ("etcd-raft", 0.0, outages("5m", "3s") + &pauses("each", "5m", "1.5s"), 0.2),
+        ("cassandra", 0.0, outages("1h", "40s"), 1.0),
+        // Otherwise an outage can split the cluster for the rest of a run.
+        (
+            "memberlist-lan topology.gossip_to_dead=1h",
+            0.0,
+            outages("1h", "60s") + &pauses("each", "1h", "8s"),
+            1.0,
+        ),
     ] {
         let (system, change) = system.split_once(' ').unwrap_or((system, "seed=1"));
         let conditions = format!("name='test'\nloss={loss}\n{faults}");
@@ -81,15 +146,15 @@ fn calculated_false_positives_are_close_to_simulated_ones_and_never_lower() {
         ];
         let output = hbsim_with_input(&conditions, &arguments);
         let result: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
-        let calculated = 10.0 * hours * number(&result["current"]["false_positives"]["high"]);
+        let upper_limit = 10.0 * hours * number(&result["current"]["false_positives"]["high"]);
         let counted = false_positives(
             system,
             &conditions,
             &["cluster.nodes=10", change].map(str::to_owned),
             3600.0 * hours,
         );
-        if !(0.95 * counted.low..max_factor * counted.high).contains(&calculated) {
-            wrong.push((system, conditions, calculated, counted));
+        if !(0.95 * counted.low..1.2 * counted.high).contains(&upper_limit) {
+            wrong.push((system, conditions, upper_limit, counted));
         }
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
@@ -139,11 +204,10 @@ fn check(system: &str, nodes: u32, conditions: &str, (detect, per_month): (f64, 
     ]);
     let detection = simulate(system, file, &changes, Metric::DetectionP99);
 
-    let calculated = (number(&recommendation["false_positives"]["value"]) * 100.0).round() / 100.0;
-    let [calculated, value, low, high] =
-        [calculated, rate.value, rate.low, rate.high].map(round_to_two_digits);
+    let sampled = (number(&recommendation["false_positives"]["value"]) * 100.0).round() / 100.0;
+    let [sampled, value, low, high] = [sampled, rate.value, rate.low, rate.high].map(round_to_two_digits);
     let row = format!(
-        "| {system} ({nodes}) | {conditions} | {detect} s, {per_month} | {}, {} | {} s | {calculated} | {value} ({low}–{high}) |\n",
+        "| {system} ({nodes}) | {conditions} | {detect} s, {per_month} | {}, {} | {} s | {sampled} | {value} ({low}–{high}) |\n",
         text(&recommendation["interval"]),
         text(&recommendation["timeout"]),
         short_number(detection.value),

@@ -52,11 +52,10 @@ impl Reconstruction {
             document.set("cluster={nodes=1}")?;
         }
         let mut settings = Settings::of(document, files)?;
-        settings.intervals.keep_current();
         if scenario.topology_properties().elects_leader {
             // The alarm is an election. What the leader thinks of its followers does not matter.
             settings.document.set("detector={kind='timeout',timeout='365d'}")?;
-            settings.current = settings.read(&settings.document, &[])?;
+            settings.current = settings.with(&[])?;
         }
         Ok(Reconstruction { excerpt, settings })
     }
@@ -111,10 +110,7 @@ impl Reconstruction {
     ) -> Result<Option<Setting>, Error> {
         let settings = &self.settings;
         let tolerates = |timeout: usize, run: u32| -> Result<bool, Error> {
-            match settings
-                .at(0, timeout)
-                .and_then(|setting| settings.read(&settings.document, &setting.assignments))
-            {
+            match settings.at(timeout).and_then(|setting| settings.with(&setting.assignments)) {
                 Ok(mut scenario) => {
                     scenario.duration = scenario.duration.min(duration);
                     // The timeout must not rely on a periodic check that happens to come late.
@@ -127,7 +123,7 @@ impl Reconstruction {
                 Err(_) => Ok(false),
             }
         };
-        let longest = (0..settings.timeouts.count()).rfind(|timeout| settings.at(0, *timeout).is_ok());
+        let longest = (0..settings.timeouts.count()).rfind(|timeout| settings.at(*timeout).is_ok());
         let (count, mut timeout, mut confirmed) = (longest.map_or(0, |longest| longest + 1), 0, 0);
         for (attempt, run) in (0..runs).cycle().enumerate() {
             // The very shortest timeout is not tried first, because it can cause very many events.
@@ -145,7 +141,7 @@ impl Reconstruction {
                 break;
             }
         }
-        Ok(settings.at(0, timeout).ok().filter(|_| timeout < count))
+        Ok(settings.at(timeout).ok().filter(|_| timeout < count))
     }
 }
 

@@ -39,26 +39,6 @@ impl ConnectionPolicy {
         connect_timeout: Span::from_secs(131),
         on_disconnect: DisconnectPolicy::Ignore,
     };
-
-    /// When a message is sent, or a connection for it is tried, if nothing arrives until `end`. The first time is zero.
-    pub(crate) fn attempts_until(&self, rto: Span, end: Span) -> Vec<Span> {
-        let (mut attempts, mut time, mut closes_at) = (Vec::new(), Span::ZERO, self.reconnect_after);
-        let (mut retransmissions, mut is_handshake) = (0, false);
-        while time <= end {
-            attempts.push(time);
-            time += if is_handshake {
-                handshake_timeout(retransmissions)
-            } else {
-                retransmission_timeout(rto, retransmissions)
-            };
-            retransmissions = retransmissions.saturating_add(1);
-            if time >= closes_at {
-                time = closes_at + self.reconnect_delay.max;
-                (closes_at, retransmissions, is_handshake) = (time + self.connect_timeout, 0, true);
-            }
-        }
-        attempts
-    }
 }
 
 /// What an observer does when the connection to a node is closed.

@@ -31,13 +31,13 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
 
     fn start_fault(&mut self, fault_id: u64, target: FaultTarget, effect: &'a FaultEffect) {
         let state = &mut self.state;
-        let node = match target {
-            FaultTarget::Node(node) => Some(node),
-            FaultTarget::Network => None,
-            FaultTarget::Leader => match state.detectors[0].scorer.leader() {
-                Some(leader) => Some(leader),
-                None => return, // There is no leader.
-            },
+        let node = match (target, state.detectors[0].scorer.leader()) {
+            (FaultTarget::Node(node), _) | (FaultTarget::Leader, Some(node)) => Some(node),
+            (FaultTarget::Follower(others), Some(leader)) => {
+                Some(NodeId((leader.0 + others + 1) % state.run.cluster.members))
+            }
+            (FaultTarget::Network, _) => None,
+            (_, None) => return, // There is no leader.
         };
         let node_index = node.map(|node| state.node_order.index_of(node));
         state.active_faults.insert(fault_id, (node, effect));

@@ -23,7 +23,7 @@ impl Alternatives<'_> {
             let why = if shows_best { ": no other was both faster and less often wrong" } else { "" };
             notes.push(format!("{} of {} {}s are shown{why}.", shown.len(), self.all.len(), self.noun));
         }
-        if shown.iter().any(|index| self.all[*index].metrics.value(Metric::FalsePositives) == Some(0.0)) {
+        if shown.iter().any(|index| self.all[*index].metrics.has_no_false_positives()) {
             notes.push("< is the upper limit (95 %) where no false positive was seen.".to_owned());
         }
         let mut blocks = vec![Block::Table(self.main_table(&shown)), Block::Note(notes.join(" "))];
@@ -123,7 +123,11 @@ impl Alternatives<'_> {
 
 /// The heading of the column of false positives.
 fn heading(criterion: Criterion) -> String {
-    let unit = if criterion.metric == PER_RUN.metric { "run" } else { "node-day" };
+    let unit = match criterion.metric {
+        Metric::FalsePositivesPerRun => "run",
+        Metric::FalsePositivesPerMonth => "month",
+        _ => "node-day",
+    };
     format!("#false\npositives\nper {unit}")
 }
 

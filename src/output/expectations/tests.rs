@@ -18,6 +18,7 @@ const HOUR: u64 = 3600;
 fn quiet_run() -> RunRecord {
     let (pair_nanos, node_nanos) = (nanos(10 * HOUR), nanos(10 * HOUR));
     RunRecord {
+        long_term: None,
         number: 0,
         outcome: Outcome { pair_nanos, node_nanos, ..Outcome::default() },
         traffic: MessageCounts::new(&["heartbeat"], 0),
@@ -80,6 +81,8 @@ fn expectation(metric: &str, bound: &str) -> Expectation {
 
 fn check(metric: &str, bound: &str, records: &[RunRecord]) -> ExpectationResult {
     let summary = Summary {
+        has_estimated_faults: false,
+        has_too_short_timeout: false,
         name: "expectation".to_owned(),
         seed: 1,
         replications: records.len() as u32,

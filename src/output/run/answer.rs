@@ -5,6 +5,7 @@ use crate::engine::rng::RandomStreams;
 use crate::engine::traits::FaultEvent;
 use crate::faults::{FaultConfig, plan_all};
 use crate::metrics::{Metric, RunRecord};
+use crate::output::long_term::{caveats, rate_sentence};
 use crate::theory::Prediction;
 use crate::units::numbers::{counted, format_number, how_often, percent, short_duration, short_number};
 use crate::units::time::Time;
@@ -58,7 +59,11 @@ impl RunReport<'_> {
     }
 
     pub(super) fn answer(&self, question: Question) -> String {
-        let (detection, false_positives) = (self.detection_sentence(), Some(self.false_positive_sentence()));
+        // What short runs count says little about rare faults.
+        let is_counted = self.long_term().is_none()
+            || self.scenario.has_one_off_fault() && self.total(Metric::FalsePositives) > 0.0;
+        let (detection, false_positives) =
+            (self.detection_sentence(), is_counted.then(|| self.false_positive_sentence()));
         let sentences = match question {
             Question::Leader
                 if !self.has_only_partitions()
@@ -72,7 +77,13 @@ impl RunReport<'_> {
             Question::Spread => vec![self.spread_sentence(), false_positives],
             Question::Undetected | Question::Detection => vec![detection, false_positives],
         };
-        self.stuck_sentence().into_iter().chain(sentences.into_iter().flatten()).collect::<Vec<_>>().join(" ")
+        let mut sentences: Vec<String> =
+            self.stuck_sentence().into_iter().chain(sentences.into_iter().flatten()).collect();
+        if let Some(rate) = self.long_term() {
+            sentences.push(rate_sentence(self.scenario, rate));
+            sentences.extend(caveats(self.scenario));
+        }
+        sentences.join(" ")
     }
 
     fn stuck_sentence(&self) -> Option<String> {
@@ -137,7 +148,6 @@ impl RunReport<'_> {
     fn false_positive_sentence(&self) -> String {
         let count = self.total(Metric::FalsePositives);
         if count == 0.0 {
-            // The rare faults of real conditions may not have occurred in so short a time.
             return match self.scenario.conditions {
                 Some(_) => {
                     format!("No false positives in {} {}.", self.node_days(), self.scenario.conditions_text())
@@ -217,6 +227,7 @@ impl RunReport<'_> {
         };
         Some(match self.total(Metric::UnnecessaryElections) {
             _ if self.has_only_partitions() => leaderless,
+            0.0 if self.long_term().is_some() => leaderless,
             0.0 => format!("{leaderless} No election is unnecessary."),
             count => format!(
                 "{} of the elections start although the leader is alive. {leaderless}",

@@ -4,6 +4,7 @@ use super::RunReport;
 use crate::engine::outcome::FLAP_WITHIN;
 use crate::metrics::Metric;
 use crate::output::charts::{format_estimate, upper_bound, with_margin};
+use crate::output::long_term::rate_fact;
 use crate::output::setup::conditions_text;
 use crate::theory::{PredictedValue, Prediction};
 use crate::units::numbers::{
@@ -27,7 +28,17 @@ impl RunReport<'_> {
         let facts = [
             ("detection time", Some(self.detection_fact())),
             ("undetected", if_any(Metric::Undetected, &|count| self.undetected_fact(count))),
-            ("false positives", Some(self.false_positive_fact())),
+            ("false positives", Some(self.long_term().map_or_else(|| self.false_positive_fact(), rate_fact))),
+            (
+                "in these runs",
+                self.long_term().map(|_| {
+                    format!(
+                        "{} in {}",
+                        counted(self.total(Metric::FalsePositives), "false positive"),
+                        self.node_days()
+                    )
+                }),
+            ),
             ("calculated", self.calculated_fact()),
             (
                 "false downtime",

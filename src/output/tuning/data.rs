@@ -4,12 +4,13 @@ use std::io;
 
 use serde::Serialize;
 
-use super::{answer, goals_of, lines_to_paste};
+use super::{answer, lines_to_paste};
 use crate::detectors::in_one_unit;
 use crate::files::ResultsFolder;
 use crate::output::write_scenario;
 use crate::report::{DataTable, Report, serialize_precisely};
-use crate::tuning::{Bounds, Candidate, Tuning};
+use crate::statistics::Bounds;
+use crate::tuning::{Advice, Candidate, GoalKind, Tuning};
 use crate::units::numbers::precise_number;
 
 #[derive(Serialize)]
@@ -18,11 +19,13 @@ struct Answer<'a> {
     scenario: &'a str,
     nodes: u32,
     conditions: String,
+    estimated_fault_rates: bool,
+    kept: bool,
     recommendation: Option<JsonSetting<'a>>,
     best: Option<JsonSetting<'a>>,
     slower: Option<JsonSetting<'a>>,
-    without_cause: Option<JsonSetting<'a>>,
-    current: Option<JsonSetting<'a>>,
+    excluded: Option<JsonSetting<'a>>,
+    current: JsonSetting<'a>,
     notes: &'a [String],
 }
 
@@ -34,7 +37,9 @@ struct JsonSetting<'a> {
     set: &'a [String],
     detection: Goal,
     false_positives: Goal,
-    misses: Vec<&'static str>,
+    survives_pause_s: Number,
+    survives_outage_s: Number,
+    misses: Vec<GoalKind>,
     causes: Vec<JsonCause<'a>>,
     messages_per_s: Number,
     bytes_per_s: Number,
@@ -62,84 +67,93 @@ struct JsonCause<'a> {
 struct Number(#[serde(serialize_with = "serialize_precisely")] Option<f64>);
 
 impl Goal {
-    fn of(goal: Option<impl ToString>, is_met: bool, unit: String, bounds: Bounds) -> Goal {
+    fn of(goal: Option<impl ToString>, met: Option<bool>, unit: String, bounds: Bounds) -> Goal {
         let [value, low, high] = [bounds.value, bounds.low, bounds.high].map(|number| Number(Some(number)));
-        Goal {
-            met: goal.is_some().then_some(is_met),
-            goal: goal.map(|goal| goal.to_string()),
-            unit,
-            value,
-            low,
-            high,
-        }
+        Goal { met, goal: goal.map(|goal| goal.to_string()), unit, value, low, high }
     }
 }
 
 impl<'a> JsonSetting<'a> {
-    fn of(tuning: &Tuning, candidate: &'a Candidate) -> JsonSetting<'a> {
-        let goals = &tuning.goals;
-        let (is_fast, is_safe) = (candidate.meets_detection(goals), candidate.meets_false_positives(goals));
-        let rate_unit = format!("per {}", goals_of(tuning).1.unit());
-        let missed = [(!is_fast).then_some("detection"), (!is_safe).then_some("false_positives")];
+    fn of(Tuning { goals, .. }: &Tuning, candidate: &'a Candidate) -> JsonSetting<'a> {
+        let Candidate { setting, detection, risks, traffic } = candidate;
+        let [is_fast, is_safe] =
+            [GoalKind::Detection, GoalKind::FalsePositives].map(|kind| candidate.meets(kind, goals));
+        let rate_unit = format!("per {}", goals.rate_or_default().unit());
+        let causes = risks.false_positives.causes.iter();
         JsonSetting {
-            interval: in_one_unit(candidate.interval),
-            timeout: in_one_unit(candidate.timeout),
+            interval: in_one_unit(setting.interval()),
+            timeout: in_one_unit(setting.timeout()),
             settings: lines_to_paste(candidate),
-            set: &candidate.setting.assignments,
-            detection: Goal::of(goals.detection, is_fast, "s".to_owned(), candidate.detection),
-            false_positives: Goal::of(goals.false_positives, is_safe, rate_unit, candidate.false_positives),
-            misses: missed.into_iter().flatten().collect(),
-            causes: candidate
-                .causes
-                .iter()
+            set: &setting.assignments,
+            detection: Goal::of(goals.detection, is_fast, "s".to_owned(), detection.time),
+            false_positives: Goal::of(
+                goals.false_positives,
+                is_safe,
+                rate_unit,
+                candidate.false_positives(goals),
+            ),
+            survives_pause_s: Number(Some(risks.survival.pause)),
+            survives_outage_s: Number(Some(risks.survival.outage)),
+            misses: candidate.misses(goals),
+            causes: causes
                 .map(|cause| JsonCause { name: &cause.name, share: Number(Some(cause.share)) })
                 .collect(),
-            messages_per_s: Number(Some(candidate.messages_per_s)),
-            bytes_per_s: Number(Some(candidate.bytes_per_s)),
-            warnings: candidate.setting.scenario.traps(),
+            messages_per_s: Number(Some(traffic.messages_per_s)),
+            bytes_per_s: Number(Some(traffic.bytes_per_s)),
+            warnings: setting.warnings(),
         }
     }
 }
 
 /// The result as a JSON object.
 pub(super) fn object(tuning: &Tuning) -> impl Serialize {
-    let (scenario, is_met) = (&tuning.scenario, tuning.chosen.meets(&tuning.goals));
+    let (scenario, is_met) = (&tuning.scenario, tuning.meets_goals());
     let setting = |candidate| JsonSetting::of(tuning, candidate);
     Answer {
         answer: answer(tuning),
         scenario: &scenario.name,
         nodes: scenario.cluster().members,
         conditions: scenario.conditions_text(),
+        estimated_fault_rates: scenario.has_estimated_faults(),
+        kept: tuning.advice == Advice::Keep,
         recommendation: is_met.then(|| setting(&tuning.chosen)),
         best: (!is_met).then(|| setting(&tuning.chosen)),
         slower: tuning.slower.as_ref().map(setting),
-        without_cause: tuning.without_cause.as_ref().map(setting),
-        current: tuning.current.as_ref().map(setting),
+        excluded: tuning.excluded.as_ref().map(setting),
+        current: setting(&tuning.current),
         notes: scenario.conditions.as_ref().map_or(&[], |conditions| &conditions.notes),
     }
 }
 
-/// The chosen setting, the current one, and those of other intervals.
+/// The chosen setting, the current one, and the options.
 pub(super) fn table(tuning: &Tuning) -> DataTable {
-    let (detection, rate) = goals_of(tuning);
-    let mut columns = ["setting", "interval_s", "timeout_s", "messages_per_s"].map(str::to_owned).to_vec();
+    let (detection, rate) = (tuning.goals.detection_or_default(), tuning.goals.rate_or_default());
+    let mut columns =
+        ["setting", "interval_s", "timeout_s", "messages_per_s", "survives_pause_s", "survives_outage_s"]
+            .map(str::to_owned)
+            .to_vec();
     for name in [format!("detection_s_{}", detection.label()), format!("false_positives_per_{}", rate.unit())]
     {
         columns.extend(["", "_low", "_high"].map(|suffix| name.replace([' ', '-'], "_") + suffix));
     }
+    let number = |value: f64| if value.is_finite() { precise_number(value) } else { "inf".to_owned() };
     let row = |name: &str, candidate: &Candidate| {
-        let setting = [candidate.interval.seconds(), candidate.timeout.seconds(), candidate.messages_per_s];
-        let results = [candidate.detection, candidate.false_positives]
+        let Candidate { setting, risks, traffic, .. } = candidate;
+        let setting = [
+            setting.interval().seconds(),
+            setting.timeout().seconds(),
+            traffic.messages_per_s,
+            risks.survival.pause,
+            risks.survival.outage,
+        ];
+        let results = [candidate.detection.time, candidate.false_positives(&tuning.goals)]
             .map(|bounds| [bounds.value, bounds.low, bounds.high]);
-        [name.to_owned()]
-            .into_iter()
-            .chain(setting.into_iter().chain(results.concat()).map(precise_number))
-            .collect()
+        [name.to_owned()].into_iter().chain(setting.into_iter().chain(results.concat()).map(number)).collect()
     };
-    let mut rows =
-        vec![row(if tuning.chosen.meets(&tuning.goals) { "recommendation" } else { "best" }, &tuning.chosen)];
-    rows.extend(tuning.current.iter().map(|current| row("current", current)));
-    rows.extend(tuning.by_interval.iter().map(|other| row("other", other)));
+    let mut rows = vec![row(if tuning.meets_goals() { "recommendation" } else { "best" }, &tuning.chosen)];
+    rows.push(row("current", &tuning.current));
+    rows.extend(tuning.slower.iter().map(|slower| row("slower", slower)));
+    rows.extend(tuning.excluded.iter().map(|excluded| row("excluded", excluded)));
     DataTable::new(&columns, rows)
 }
 
@@ -147,7 +161,7 @@ pub(super) fn table(tuning: &Tuning) -> DataTable {
 pub(crate) fn write_tuning(folder: &ResultsFolder, tuning: &Tuning, report: &Report) -> io::Result<()> {
     folder.write("result.json", &report.to_json())?;
     folder.write("settings.csv", &report.to_csv(true))?;
-    if !tuning.chosen.meets(&tuning.goals) {
+    if !tuning.meets_goals() {
         return Ok(());
     }
     let mut scenario = tuning.scenario.clone();

@@ -44,6 +44,7 @@ impl DetectorCost {
         let footprint = simulation.footprint();
         let kind = &scenario.detector.kind;
         let history = kind.detector().boxed_bytes() as f64 + kind.implementation().history_bytes(heartbeats);
+        let learned = if kind.implementation().learns() { pairs * heartbeats } else { 0.0 };
         let copies = MessageCopies::of(&scenario.network);
         let pending_checks = if checks > 0.0 { pairs } else { 0.0 };
         let observers = simulation.observers().unwrap_or(cost.watches);
@@ -74,7 +75,8 @@ impl DetectorCost {
             + opinions.min(fault_changes * cost.table_entries) * footprint.suspected_entry as f64;
         let entry = if cost.table_entries > 0.0 { footprint.table_entry } else { footprint.pair };
         let (pairs, pair_bytes) = (pairs + members * cost.table_entries, history + entry as f64);
-        DetectorCost { deadline_checks, seconds: table_cost.seconds, memory_bytes, pairs, pair_bytes }
+        let seconds = table_cost.seconds + learned * SECONDS_TO_LEARN;
+        DetectorCost { deadline_checks, seconds, memory_bytes, pairs, pair_bytes }
     }
 }
 
@@ -125,3 +127,5 @@ fn can_miss_messages(scenario: &Scenario) -> bool {
 
 /// What a protocol with its own failure detection remembers and reports of each node that it considers dead.
 const BYTES_PER_PROTOCOL_OPINION: f64 = 160.0;
+/// The time in which a detector learns from a heartbeat, and calculates its next deadline.
+const SECONDS_TO_LEARN: f64 = 200e-9;

@@ -21,12 +21,12 @@ fn result(arguments: &str) -> Value {
 
 #[test]
 fn a_recommendation_has_settings_to_paste_and_limits_that_meet_the_goals() {
-    let result = result("kafka-consumer --detect 45s --false-positives 1/month");
+    let result = result("kafka-consumer --nodes 20 --detect 40s --false-positives 1/month");
     assert_eq!(result["conditions"], "in a cloud zone");
     let recommendation = &result["recommendation"];
-    assert_eq!([&recommendation["interval"], &recommendation["timeout"]], ["17s", "45s"]);
-    assert!(recommendation["settings"].to_string().contains("session.timeout.ms=45000"));
-    for (goal, text, limit) in [("detection", "p99 < 45s", 45.0), ("false_positives", "< 1/month", 1.0)] {
+    assert_eq!([&recommendation["interval"], &recommendation["timeout"]], ["3s", "38s"]);
+    assert!(recommendation["settings"].to_string().contains("session.timeout.ms=38000"));
+    for (goal, text, limit) in [("detection", "p99 < 40s", 40.0), ("false_positives", "< 1/month", 1.0)] {
         let [low, value, high] = ["low", "value", "high"].map(|key| recommendation[goal][key].as_f64());
         assert!([Some(0.0), low, value, high, Some(limit)].is_sorted(), "{recommendation}");
         assert_eq!(
@@ -38,8 +38,8 @@ fn a_recommendation_has_settings_to_paste_and_limits_that_meet_the_goals() {
 
 #[test]
 fn without_a_recommendation_the_missed_goal_and_a_way_out_are_named() {
-    let tune = |detect: f64| result(&format!("kubernetes-node --detect {detect}s --false-positives 1/week"));
-    let impossible = tune(30.0);
+    let tune = |detect: f64| result(&format!("kafka-consumer --detect {detect}s --false-positives 1/week"));
+    let impossible = tune(25.0);
     assert_eq!(impossible["best"]["misses"], json!(["false_positives"]));
     assert_eq!(impossible["best"]["causes"][0]["name"], "host updates");
     let slower = impossible["slower"]["detection"]["high"].as_f64().expect("a slower setting");
@@ -62,12 +62,12 @@ fn goals_that_are_not_shown_are_not_met() {
             "than the monitor can process",
         ),
         (
-            "first --detect 10s --false-positives 1/day --set network.loss=1.0 --over topology.interval=1s",
-            "heartbeats in a row",
+            "first --nodes 30 --detect 10s --false-positives 1/day --set network.loss=1.0 --over topology.interval=1s",
+            "lost or late heartbeats",
         ),
         ("swim --nodes 10 --detect max<1m --over topology.interval=1s", "no simulation shows a maximum"),
-        ("kubernetes-node --detect 30s --false-positives 1/week", "HTTP/2"),
-        ("kubernetes-node --detect 2s", "The fastest setting that was found needs"),
+        ("kubernetes-node --nodes 20 --detect 30s --false-positives 1/week", "HTTP/2"),
+        ("kubernetes-node --nodes 20 --detect 2s", "The fastest advisable setting that was found needs"),
     ] {
         let output = tune(arguments);
         let text = output.stdout.replace('\n', " ");
@@ -80,28 +80,106 @@ fn goals_that_are_not_shown_are_not_met() {
 }
 
 #[test]
-fn options_choose_what_is_varied() {
-    for (options, interval, timeout) in [
-        ("--detect 10s", "4.9s", "9.9s"),
-        ("--detect 10s --set topology.interval=2s", "2s", "9.9s"),
-        ("--detect 10s --set detector.timeout=6s", "2.9s", "6s"),
-        ("--detect 10s --over topology.interval=1s..3s,detector.timeout=5s,7s,11s", "3s", "7s"),
-        ("--false-positives 1/month", "1s", "2.02s"),
+fn the_rule_changes_as_little_as_the_goals_require() {
+    for (rule, options, interval, timeout) in [
+        ("settings that meet the goals stay", "--detect 20s --false-positives 10/month", "5s", "15s"),
+        ("the interval stays, and 5 % are a margin", "--detect 40s --false-positives 1/month", "5s", "36s"),
+        ("the timeout covers three heartbeats", "--detect 10s", "2.5s", "9.5s"),
+        ("without a goal for speed, the timeout is just long enough", "--survive 18s", "5s", "26s"),
+        ("only a goal for messages lengthens the interval", "--messages <4/s", "8s", "24s"),
+        (
+            "a value of --set stays",
+            "--detect 10s --set topology.interval=4s --set detector.misses=1",
+            "4s",
+            "4s",
+        ),
+        ("so does one of two", "--detect 10s --set detector.misses=4", "1s", "4s"),
+        (
+            "--over limits the values",
+            "--detect 10s --over topology.interval=1s..2s,detector.misses=3,4,9",
+            "2s",
+            "8s",
+        ),
     ] {
-        let result = result(&format!("measured-network --in quiet {options}"));
-        assert_eq!(
-            [&result["recommendation"]["interval"], &result["recommendation"]["timeout"]],
-            [interval, timeout],
-            "{options}"
-        );
+        let found = &result(&format!("first --nodes 30 --in zone {options}"))["recommendation"];
+        assert_eq!([&found["interval"], &found["timeout"]], [interval, timeout], "{rule}");
     }
+}
+
+/// A heartbeat every 5 s and a timeout of 15 s survive anything below 10 s.
+#[test]
+fn without_goals_the_current_settings_are_reviewed() {
+    let result = result("first --nodes 30");
+    assert!(result["kept"] == true && result["recommendation"] == result["current"]);
+    for key in ["survives_pause_s", "survives_outage_s"] {
+        assert!((9.0..10.0).contains(&result["current"][key].as_f64().expect(key)), "{result}");
+    }
+    let answer = result["answer"].as_str().expect("a text");
+    for part in [
+        "within 15",
+        "survives a pause of 9",
+        "an outage of 9",
+        "host updates",
+        "estimated fault frequencies",
+    ] {
+        assert!(answer.contains(part), "{answer}");
+    }
+}
+
+/// After an outage of 1.7 s, TCP sends again only 3.3 s after its start. The followers then often elect another leader.
+#[test]
+fn an_outage_that_causes_an_election_is_not_survived() {
+    let outage = &result("etcd-raft --set election-timeout=3400")["current"]["survives_outage_s"];
+    assert!(outage.as_f64().is_some_and(|seconds| (1.0..1.7).contains(&seconds)), "{outage}");
+}
+
+#[test]
+fn the_answer_says_what_it_rests_on() {
+    let log = "--gc scenarios/measured/gc.log";
+    for (arguments, code, part) in [
+        (
+            format!("kafka-consumer --nodes 30 --detect 10s --false-positives 1/year {log}"),
+            1,
+            "rare faults of zone",
+        ),
+        (
+            format!("kafka-consumer --nodes 30 --false-positives 1/year {log} --in quiet"),
+            0,
+            "gc.log alone (17.1 min)",
+        ),
+        (
+            "split-brain --detect 1m".to_owned(),
+            0,
+            "leaves out the partition in faults.0, which occurs only once",
+        ),
+        ("haproxy --set inter=2s --set fall=3 --detect 1s".to_owned(), 1, "Your settings are not shown"),
+    ] {
+        let output = tune(&arguments);
+        let answer = output.stdout.split("\n\n").next().unwrap_or_default().replace('\n', " ");
+        assert!(output.code == Some(code) && answer.contains(part), "{arguments}\n{answer}{}", output.stderr);
+    }
+}
+
+#[test]
+fn other_conditions_keep_the_faults_of_the_user() {
+    let output =
+        tune("first --nodes 30 --set faults=[{kind='pause',nodes='each',mtbf='3d',for='20s'}]").stdout;
+    assert!(output.contains("roughly: rack 300/month"), "{output}");
+}
+
+#[test]
+fn the_current_setting_counts_undetected_crashes() {
+    let result =
+        result("monitor-dies --nodes 50 --replications 4 --detect p99<16s --over detector.misses=2..3");
+    assert_eq!(result["current"]["detection"]["value"], Value::Null);
+    assert_eq!(result["current"]["detection"]["met"], false);
 }
 
 #[test]
 fn the_recommended_scenario_can_be_run() {
     let out = scratch("tune-out").join("found");
     let output =
-        hbsim_ok(&["tune", "kafka-consumer", "--detect", "45s", "--format", "json", "--out", utf8(&out)]);
+        hbsim_ok(&["tune", "kafka-consumer", "--detect", "40s", "--format", "json", "--out", utf8(&out)]);
     assert_eq!(fs::read_to_string(out.join("result.json")).expect("the result"), output.stdout);
     let goal = "expect=[{metric='detection_s_p50',above='30s',below='38s'}]";
     hbsim_ok(&["run", utf8(&out.join("recommended.toml")), "--set", goal]);
@@ -117,7 +195,9 @@ fn simulated_results_do_not_depend_on_the_threads() {
 #[test]
 fn invalid_searches_are_rejected() {
     for (arguments, message) in [
-        ("first", "--detect"),
+        ("first --over topology.interval=1s,2s", "--over has no effect without a goal"),
+        ("first --survive 0s", "--survive must be greater than 0s"),
+        ("first --messages 100", "write it like \"< 100/s\""),
         ("first --detect 9s --over topology.interval", "`=` is missing"),
         ("first --detect 9s --over topology.interval=1s..soon", "`soon` is not a value of topology.interval"),
         ("first --detect 9s --over detector.mises=2,3", "did you mean `misses`?"),
@@ -151,24 +231,45 @@ fn events_of_a_log_that_come_close_together_are_not_averaged_away() {
     let file = scratch("tune-close-events").join("log");
     for (arguments, spread, close) in [
         (
-            "measured-network --detect 10s --ping",
+            "measured-network --set detector.timeout=3500ms --ping",
             pings(|n| n % 1300 == 0),
             pings(|n| n % 120 == 0 && n < 3700),
         ),
         (
-            "measured-network --detect 10s --ping",
+            "measured-network --set detector.timeout=3500ms --ping",
             pings(|n| n % 7000 == 0),
             pings(|n| n % 3 == 0 && n / 15 == 9),
         ),
-        ("measured-network --detect 10s --gc", pauses(1000.0), pauses(4.001)),
-        ("kubernetes-liveness --detect 20s --gc", pauses(1000.0), pauses(4.05)),
+        ("measured-network --set detector.timeout=6s --gc", pauses(1000.0), pauses(4.001)),
+        ("kubernetes-liveness --set periodSeconds=3 --gc", pauses(1000.0), pauses(4.05)),
     ] {
         let [spread, close] = [spread, close].map(|log| {
             fs::write(&file, log).expect("the log can be written");
-            let result = result(&format!("--nodes 60 --false-positives 1/year {arguments} {}", utf8(&file)));
-            let interval = result["recommendation"]["interval"].as_str().unwrap_or("0s");
-            interval.parse::<hbsim::Span>().expect("a duration")
+            let result = result(&format!("--nodes 60 --in quiet {arguments} {}", utf8(&file)));
+            result["current"]["false_positives"]["value"].as_f64().expect("a rate")
         });
-        assert!(close < spread, "{arguments}: intervals of {close} and {spread}");
+        assert!(close > 10.0 * spread, "{arguments}: rates of {close} and {spread}");
+    }
+}
+
+/// Each log has a silence of 12 s or more.
+#[test]
+fn a_silence_in_a_log_rules_out_a_shorter_timeout() {
+    let reply = |number: u32| format!("64 bytes from 10.0.0.2: icmp_seq={number} ttl=62 time=0.4 ms\n");
+    let frozen =
+        |number| format!("[{}.000000] {}", 1_793_672_045 + number + 60 * (number / 1800), reply(number));
+    let pause = |second| format!("[{second}.000s][info][gc] GC(1) Pause Mark Start 0.015ms\n");
+    let stall = "[3600.000s][info][gc] Allocation Stall (heartbeat) 12000.123ms\n";
+    let file = scratch("tune-silences").join("log");
+    for (option, log, cause) in [
+        ("--ping", (1..3600).chain(36_600..40_000).map(reply).collect::<String>(), "the outage of 9.17 h"),
+        ("--ping", (1..3600).map(frozen).collect(), "the pause of 61 s"),
+        ("--gc", (0..3590).step_by(10).map(pause).collect::<String>() + stall, "the pause of 12 s"),
+    ] {
+        fs::write(&file, log).expect("the log can be written");
+        let goals = "--detect 10s --false-positives 1/month --over session.timeout.ms=9500";
+        let result = result(&format!("kafka-consumer --nodes 5 --in quiet {goals} {option} {}", utf8(&file)));
+        let name = result["best"]["causes"][0]["name"].as_str();
+        assert!(name.is_some_and(|name| name.starts_with(cause)), "{result}");
     }
 }
