@@ -7,13 +7,14 @@ use std::fs;
 use std::path::PathBuf;
 
 use hbsim::internals::{
-    CrashRecord, Document, NodeId, RunControl, RunRecord, Scenario, ScenarioRunner, built_in,
+    CrashRecord, Document, NodeId, RunControl, RunRecord, Scenario, ScenarioRunner, built_in, clopper_pearson,
 };
 use hbsim::{Span, Time};
 use serde::Deserialize;
+use serde_json::{Value, json};
 
 use crate::golden;
-use crate::program::project;
+use crate::program::{hbsim_ok, project};
 use agreement::Comparison;
 
 /// Trials in which the measuring script was delayed for longer are left out.
@@ -35,6 +36,7 @@ struct Setting {
     #[serde(default)]
     set: Vec<String>,
     lines: Option<Vec<String>>,
+    tune: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -223,13 +225,44 @@ fn presets_agree_with_the_samples_except_for_the_documented_differences() {
 #[test]
 fn the_servers_were_started_with_the_lines_that_hbsim_prints() {
     for (name, preset) in presets() {
-        for Setting { set, lines } in preset.settings.into_values().filter(|setting| setting.lines.is_some())
+        for Setting { set, lines, .. } in
+            preset.settings.into_values().filter(|setting| setting.lines.is_some())
         {
             let mut printed = scenario(&name, &set).lines_to_paste();
             printed.retain(|line| !line.starts_with('#'));
             assert_eq!(Some(printed), lines, "{name}");
         }
     }
+}
+
+#[test]
+fn recommended_settings_keep_their_promises_on_real_servers() {
+    let mut checked = Vec::new();
+    for (name, preset) in presets() {
+        for (setting, Setting { set, tune, .. }) in &preset.settings {
+            let Some(options) = tune else { continue };
+            let command = format!("tune {name} {options} --format json");
+            let output = hbsim_ok(&command.split(' ').collect::<Vec<_>>()).stdout;
+            let promise = &serde_json::from_str::<Value>(&output).expect("JSON")["recommendation"];
+            assert_eq!(promise["set"], json!(set), "{command}");
+            let goal = promise["detection"]["goal"].as_str().and_then(|goal| goal.rsplit(' ').next());
+            let goal = goal.and_then(|limit| limit.parse::<Span>().ok()).expect("a goal").seconds();
+            for (title, Experiment { samples, .. }) in experiments(&name, &preset) {
+                let Some(trial) = samples.first().filter(|trial| trial.setting == *setting) else { continue };
+                let holds = if trial.length_s == 0.0 {
+                    // The goal is for the p99, so it is refuted only by clearly more than 1 % of the crashes.
+                    let late = samples.iter().filter(|sample| sample.dead_s.is_none_or(|time| time >= goal));
+                    clopper_pearson(late.count() as f64, samples.len() as f64, 0.025).low <= 0.01
+                } else {
+                    let survived = promise[format!("survives_{}_s", trial.fault)].as_f64().expect("a length");
+                    trial.length_s > 0.949 * survived && samples.iter().all(|sample| sample.dead_s.is_none())
+                };
+                assert!(holds && samples.len() >= 30, "{title}");
+                checked.push(title);
+            }
+        }
+    }
+    assert_eq!(checked.len(), 12, "{checked:?}");
 }
 
 #[test]
