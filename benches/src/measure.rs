@@ -40,7 +40,9 @@ pub fn measure_child(command: &[String]) -> Result<(), Failure> {
         return Err("measure needs a command".into());
     };
     let output = Command::new(program).args(arguments).stderr(Stdio::inherit()).output()?;
-    if !output.status.success() {
+    // hbsim prints its result and exits with 1 if a goal is not met.
+    let has_result = output.status.code() == Some(1) && !output.stdout.is_empty();
+    if !output.status.success() && !has_result {
         return Err(format!("{program} ended with {}", output.status).into());
     }
     let usage = getrusage(UsageWho::RUSAGE_CHILDREN).map_err(io::Error::from)?;

@@ -1,6 +1,6 @@
 //! Compares the speed of hbsim with other simulators and prints the results as Markdown.
 //!
-//! Usage: `hbsim-bench [w1|w2|w3|w4|all|growth] [--quick]`. The program starts itself with further commands, each in its
+//! Usage: `hbsim-bench [w1|w2|w3|w4|all|growth|presets] [--quick]`. The program starts itself with further commands, each in its
 //! own process: `measure COMMAND…`, `w1-… NODES SECONDS` (also for W2 and W3) and `w4-… PENDING HOLDS`.
 
 mod comparison;
@@ -10,6 +10,7 @@ mod growth;
 mod hold;
 mod measure;
 mod plan;
+mod presets;
 mod programs;
 mod push;
 mod random;
@@ -39,7 +40,7 @@ use comparison::Workload;
 
 pub type Failure = Box<dyn Error>;
 
-const USAGE: &str = "usage: hbsim-bench [w1|w2|w3|w4|all|growth] [--quick]";
+const USAGE: &str = "usage: hbsim-bench [w1|w2|w3|w4|all|growth|presets] [--quick]";
 
 /// The workloads for whole programs.
 const WORKLOADS: [(&str, &Workload); 3] = [("w1", &push::PUSH), ("w2", &gossip::GOSSIP), ("w3", &swim::SWIM)];
@@ -96,6 +97,7 @@ fn run(arguments: &[String]) -> Result<(), Failure> {
         [] | ["all"] => compare_all(effort),
         ["w4"] => hold::compare(effort),
         ["growth"] => growth::compare(effort),
+        ["presets"] => presets::compare(effort),
         [asked] => match WORKLOADS.iter().find(|(name, _)| *name == asked) {
             Some((_, workload)) => comparison::compare(workload, effort),
             None => Err(USAGE.into()),

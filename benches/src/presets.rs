@@ -1,0 +1,65 @@
+//! Presets: the processor time for the yearly rate of false positives and for `hbsim tune`, for every real system.
+
+use std::path::Path;
+use std::process::Command;
+
+use serde_json::Value;
+
+use crate::measure::{measured, median};
+use crate::programs::build_hbsim;
+use crate::{Effort, Failure};
+
+/// With `--quick`, only every this many presets are measured.
+const QUICK_STEP: usize = 11;
+
+pub fn compare(effort: Effort) -> Result<(), Failure> {
+    let hbsim = build_hbsim()?;
+    let (_, systems) = ask(&hbsim, "list systems")?;
+    let names =
+        systems.as_array().ok_or("hbsim lists no systems")?.iter().filter_map(|row| row["scenario"].as_str());
+    println!("## Presets in `zone`: seconds of processor time\n");
+    println!("| preset | false positives per year | `run` | `tune` | `tune` with goals | its answer |");
+    println!("|---|---|---:|---:|---:|---|");
+    let (mut times, mut imprecise) = ([const { Vec::new() }; 3], Vec::new());
+    for name in names.step_by(if effort.quick { QUICK_STEP } else { 1 }) {
+        let (run_s, rows) = ask(&hbsim, &format!("run {name} --in zone --replications 1 --threads 1"))?;
+        let per_year = |end| number(&rows[0][format!("false_positives_per_month{end}")]) * 365.0 / 30.0;
+        let [low, rate, high] = ["_low", "", "_high"].map(per_year);
+        if !(high < 1.0 || low >= 0.8 * rate && high <= 1.2 * rate) {
+            imprecise.push(name);
+        }
+        let (review_s, review) = ask(&hbsim, &format!("tune {name} --threads 1"))?;
+        // These goals leave some room, and most presets need other settings for them.
+        let limit = 2.0 * number(&review["current"]["detection"]["value"]);
+        let goals = format!("--detect {limit:.1}s --false-positives 1/month");
+        let (search_s, search) = ask(&hbsim, &format!("tune {name} {goals} --threads 1"))?;
+        let answer = match (&search["kept"], &search["recommendation"]) {
+            (Value::Bool(true), _) => "keep",
+            (_, Value::Null) => "no setting",
+            _ => "change",
+        };
+        let rate =
+            if high < 1.0 { "below 1".to_owned() } else { format!("{rate:.1} ({low:.1} to {high:.1})") };
+        println!("| {name} | {rate} | {run_s:.1} | {review_s:.1} | {search_s:.1} | {answer} |");
+        times.iter_mut().zip([run_s, review_s, search_s]).for_each(|(times, time)| times.push(time));
+    }
+    let [run, review, search] = times.clone().map(median);
+    println!("| median | | {run:.1} | {review:.1} | {search:.1} | |");
+    let [run, review, search] = times.map(|times| times.into_iter().fold(0.0, f64::max));
+    println!("| slowest | | {run:.1} | {review:.1} | {search:.1} | |");
+    if imprecise.is_empty() {
+        Ok(())
+    } else {
+        Err(format!("not within 20 %: {}", imprecise.join(", ")).into())
+    }
+}
+
+/// The processor time of a command, and its result.
+fn ask(hbsim: &Path, arguments: &str) -> Result<(f64, Value), Failure> {
+    let run = measured(Command::new(hbsim).args(arguments.split(' ')).args(["--format", "json", "--quiet"]))?;
+    Ok((run.user_s, serde_json::from_str(&run.output)?))
+}
+
+fn number(value: &Value) -> f64 {
+    value.as_f64().unwrap_or(f64::NAN)
+}
