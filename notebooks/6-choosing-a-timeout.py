@@ -85,8 +85,8 @@ titled(heatmap + detection_limit + rate_limit + point + label, "Only the upper l
 # %% [markdown]
 # ## Run
 #
-# `hbsim tune` searches for the best setting. It calculates rates that are too low for a simulation. The conditions
-# `quiet` add no outages and pauses to the scenario.
+# `hbsim tune` does not look for the fewest messages. It changes the current settings as little as the goals require,
+# prefers round numbers, and leaves a margin. The conditions `quiet` add no outages and pauses to the scenario.
 
 # %%
 found = hbsim.tune("lossy-network", {"conditions": "quiet"}, detect="p99 < 10s", false_positives="< 1/week")
@@ -94,26 +94,16 @@ settings = found.settings
 chosen = settings[settings.setting == "recommendation"].iloc[0]
 reveal(my_guess, chosen.interval_s, "s")
 columns = {"setting": "setting", "interval_s": "interval (s)", "timeout_s": "timeout (s)", "messages_per_s": "messages per second", "detection_s_p99": "p99 of detection (s)", "false_positives_per_week": "false positives per week"}
-settings[settings.interval_s.between(1, 4)][list(columns)].rename(columns=columns).reset_index(drop=True)
+settings[list(columns)].rename(columns=columns)
 
 # %%
-shown = settings[(settings.setting != "current") & settings.interval_s.between(0.9, 5)]
-points = alt.Chart(shown).mark_point(size=80).encode(
-    alt.X("messages_per_s:Q", title="messages per second"),
-    alt.Y("false_positives_per_week:Q", title="false positives per week (calculated)", scale=alt.Scale(type="log"), axis=alt.Axis(format=",~g", tickCount=7)),
-    alt.Color("setting:N", title=None), alt.Shape("setting:N", title=None),
-)
-rate_limit = alt.Chart(pd.DataFrame([{"y": 1}])).mark_rule(color=THEORY, strokeDash=[4, 4]).encode(y="y:Q")
-titled(rate_limit + points, "A few more messages prevent many false positives", "Each point is an interval with its longest timeout. The dashed line is the goal", height=320)
-
-# %%
-expect(chosen.interval_s, about=1.4)
-expect(chosen.timeout_s, about=9.9)
-expect(7 * chosen.interval_s, about=9.8)
+expect(chosen.interval_s, about=1)
+expect(chosen.timeout_s, about=9)
+expect(1.4 / chosen.interval_s, about=1.4)
 
 # %% [markdown]
-# The result is an interval of 1.4 s, as calculated. The timeout is 9.9 s and not 9.8 s. That would be *exactly* seven
-# intervals, so jitter would matter (notebook 2).
+# It keeps the interval of 1 s, and makes the timeout 9 s. That is inside the region of the chart, and costs 1.4 times
+# the fewest messages. A setting at the edge would miss a goal as soon as the network gets slightly worse.
 #
 # ## Check the formula
 #

@@ -105,7 +105,7 @@ def compare(*scenarios, changes=None, nodes=None, replications=None):
 
 
 def tune(scenario, changes=None, *, detect, false_positives, nodes=None, replications=None):
-    """Finds the settings that meet both goals with the least traffic: `hbsim tune`."""
+    """Changes the settings as little as both goals require: `hbsim tune`."""
     goals = ["--detect", detect, "--false-positives", false_positives]
     return results("tune", [scenario], goals + options(changes, nodes, replications))
 
