@@ -28,7 +28,7 @@ pub(crate) use base::BaseConditions;
 pub(crate) use excerpt::Excerpt;
 pub(crate) use measurements::Measurements;
 pub(crate) use pauses::{LoggedPause, PauseLog};
-pub(crate) use round_trips::{Ping, PingLog};
+pub(crate) use round_trips::{Begins, Ping, PingLog};
 pub(crate) use timestamp::Timestamp;
 
 /// The entries of a log.
@@ -156,6 +156,8 @@ impl<T> Log<T> {
         let when = match start.time {
             Some(time) if self.duration > timestamp::DAY => format!("on {time}"),
             Some(time) => format!("at {} {}", time.time_of_day(), time.zone()),
+            // A histogram has no times.
+            None if start.line.is_none() => "at some time".to_owned(),
             None => format!("at {} into the log", crate::units::numbers::short_duration(start.at)),
         };
         let line = start.line.map_or(String::new(), |line| format!(" line {line}"));

@@ -62,7 +62,11 @@ pub(super) fn read_logs(ping: &[InputFile], gc: &[InputFile]) -> Result<Measurem
     if ping.is_empty() && gc.is_empty() {
         return Err(Error::invalid("there is no log").with_help("give `ping`, `gc`, or both"));
     }
-    Ok(Measurements { pings: read_log(ping, PingLog::read)?, pauses: read_log(gc, PauseLog::read)? })
+    let mut pings = read_log(ping, PingLog::read)?;
+    if let Some(log) = &mut pings {
+        log.add_time_between(|one, next| one.sent.file != next.sent.file);
+    }
+    Ok(Measurements { pings, pauses: read_log(gc, PauseLog::read)? })
 }
 
 fn read_log<T: LogEntry>(

@@ -47,7 +47,7 @@ impl<'a> Reader<'a> {
             || PingSeries { host: host.to_owned(), first_sequence: Some(0), ..PingSeries::default() };
         if let Some((sequence, rest)) = numbered(result) {
             let entry = entry(after(rest, " bytes, ").and_then(leading_duration));
-            if self.command.get(host).is_some_and(|series| series.restarts_at(sequence, &entry)) {
+            if sequence == 0 && self.command.get(host).is_some_and(|series| !series.entries.is_empty()) {
                 self.finish_command(number)?;
             }
             // In an excerpt, a host starts where the others are.
@@ -56,6 +56,10 @@ impl<'a> Reader<'a> {
             let series = self.command.entry(host).or_insert(PingSeries { first_sequence, ..new_series() });
             let before = series.entries.len();
             series.add(sequence, entry)?;
+            self.pings += series.entries.len() - before;
+        } else if let Some((series, (sent, received))) = self.command.get_mut(host).zip(statistics(result)) {
+            let before = series.entries.len();
+            series.add_statistics(sent, received, number);
             self.pings += series.entries.len() - before;
         } else if let Some(times) = list_of_times(result).filter(|_| !self.has_single_pings) {
             let entries = times.into_iter().map(|time| Entry { stamp: None, ..entry(time) });
@@ -87,6 +91,12 @@ fn host_and_result(line: &str) -> Option<(&str, &str)> {
 fn numbered(result: &str) -> Option<(i64, &str)> {
     let (sequence, rest) = result.strip_prefix('[')?.split_once("],")?;
     Some((sequence.parse::<u32>().ok()?.into(), rest))
+}
+
+/// The sent and the received pings in `xmt/rcv/%loss = 5/3/40%`.
+fn statistics(result: &str) -> Option<(usize, usize)> {
+    let mut numbers = result.strip_prefix("xmt/rcv/%loss = ")?.split('/').map(str::parse);
+    numbers.next()?.ok().zip(numbers.next()?.ok())
 }
 
 /// The round trips in `0.39 - 0.41`, which has milliseconds and a lost ping.

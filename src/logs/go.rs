@@ -5,9 +5,9 @@
 use super::{LoggedPause, PauseLog, Position, Timestamp, after, leading_duration, leading_number};
 use crate::units::range::TimeRange;
 
-/// Whether a text contains such lines.
-pub(super) fn is_trace(text: &str) -> bool {
-    text.lines().any(|line| collection(line).is_some())
+/// The number of the first such line in a text.
+pub(super) fn first_line(text: &str) -> Option<usize> {
+    (1..).zip(text.lines()).find(|(_, line)| collection(line).is_some()).map(|(number, _)| number)
 }
 
 /// Reads all pauses.

@@ -150,11 +150,11 @@ impl Histograms {
         limits.windows(2).map(bucket).collect()
     }
 
-    /// The largest mean length in the last bucket that the sum of all observations allows.
+    /// The longest observation that the sum of all observations allows.
     fn beyond_last(&self, name: &str, buckets: &[Bucket]) -> f64 {
         let least: f64 = buckets.iter().map(|bucket| bucket.count * bucket.above).sum();
         let excess = self.total(&format!("{name}_sum")).map_or(f64::INFINITY, |sum| (sum - least).max(0.0));
         let last = &buckets[buckets.len() - 1];
-        (last.above + excess / last.count).min(LONGEST_SECONDS).max(last.above)
+        (last.above + excess).min(LONGEST_SECONDS).max(last.above)
     }
 }

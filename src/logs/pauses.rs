@@ -32,7 +32,15 @@ impl PauseLog {
             prometheus::pauses(file, text)?
         } else if histogram::is_scrape(text) {
             histogram::read_scrape(file, text)?
-        } else if go::is_trace(text) {
+        } else if let Some(line) = go::first_line(text) {
+            if !jvm::read(file, text).entries.is_empty() {
+                let reason = format!("has pauses of Java, and of Go in line {line}");
+                return Err(file_error(
+                    file,
+                    &reason,
+                    "give only the log of the process that sends heartbeats",
+                ));
+            }
             go::read(file, text)
         } else {
             jvm::read(file, text)

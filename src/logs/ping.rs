@@ -17,7 +17,7 @@ pub(super) fn read(file: &str, text: &str) -> Result<PingLog, FileError> {
         reader.read_line(line, number).map_err(|refusal| refusal.at(file, number))?;
     }
     reader.finish_command();
-    let mut log = join_series(file, with_loops_joined(reader.finished));
+    let mut log = join_series(file, reader.finished);
     log.note_damaged(&reader.damaged);
     Ok(log)
 }
@@ -47,6 +47,19 @@ impl Reader {
             self.command.host = after(line, "PING ").and_then(first_word).unwrap_or_default().to_owned();
         } else if line.contains(" packets transmitted") {
             self.read_statistics(line, number);
+        } else if line.contains("ping: send") {
+            self.command.entries.push(entry);
+        } else if line.contains("ping: ")
+            && sequence.is_none()
+            && !is_reply(line)
+            && !line.to_lowercase().contains("warning")
+        {
+            // The command has failed, for example without a route or without a name server.
+            self.finish_command();
+            let host = self.finished.last().map(|last| last.host.clone()).unwrap_or_default();
+            self.command =
+                PingSeries { host, entries: vec![entry], first_sequence: Some(1), ..PingSeries::default() };
+            self.finish_command();
         } else if round_trip.is_none() && is_reply(line) {
             self.damaged.push(number);
             // Without the next field, the sequence number may be incomplete.
@@ -83,12 +96,7 @@ impl Reader {
         let sent: usize = before.rsplit(' ').next()?.parse().ok()?;
         let total = after(rest, "time ").and_then(leading_duration).filter(|total| *total > 0.0 && sent > 1);
         self.command.interval = total.map(|total| total / (sent - 1) as f64);
-        // In an excerpt, the losses can be anywhere.
-        if self.command.entries.iter().filter(|entry| entry.has_reply()).count()
-            == leading_number(rest)?.0 as usize
-        {
-            self.command.add_losses_until(sent, number);
-        }
+        self.command.add_statistics(sent, leading_number(rest)?.0 as usize, number);
         self.finish_command();
         Some(())
     }
@@ -99,22 +107,6 @@ impl Reader {
         self.finished_pings += command.entries.len();
         self.finished.extend(Some(command).filter(|command| !command.entries.is_empty()));
     }
-}
-
-/// Joins the commands of a loop around `ping -c 1` to one series for each host.
-fn with_loops_joined(mut commands: Vec<PingSeries>) -> Vec<PingSeries> {
-    if commands.len() < 2 || commands.iter().any(|command| command.entries.len() > 1) {
-        return commands;
-    }
-    commands.sort_by(|one, other| one.host.cmp(&other.host));
-    commands.dedup_by(|next, kept| {
-        if next.host == kept.host {
-            kept.entries.append(&mut next.entries);
-            kept.is_loop = true;
-        }
-        next.entries.is_empty()
-    });
-    commands
 }
 
 fn first_word(text: &str) -> Option<&str> {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::timestamp::DAY;
-use super::{Ping, PingLog, Position, Timestamp, file_error, median};
+use super::{Begins, Ping, PingLog, Position, Timestamp, file_error, median};
 use crate::config::FileError;
 use crate::units::range::TimeRange;
 
@@ -126,18 +126,16 @@ impl Stamp {
     }
 }
 
-/// A log in which the series follow each other. The time between them only counts after a series without replies.
+/// A log in which the series follow each other.
 pub(super) fn join_series(file: &str, series: Vec<PingSeries>) -> PingLog {
     let mut log = PingLog::new(file);
     let hosts = series.iter().map(|one| &one.host).filter(|host| !host.is_empty());
     let hosts = hosts.collect::<BTreeSet<_>>().len();
-    let mut is_silent = false;
-    for one in series {
-        if let Some(start) = one.start().filter(|_| is_silent && hosts <= 1) {
-            extend_outage(&mut log, start);
-        }
-        is_silent = one.is_silent();
-        one.append_to(&mut log);
+    let mut last_host = String::new();
+    for one in with_loops_joined(series) {
+        let is_same_host = one.host == last_host || one.host.is_empty();
+        last_host.clone_from(&one.host);
+        one.append_to(&mut log, if is_same_host { Begins::Command } else { Begins::Host });
     }
     if hosts > 1 {
         log.notes.push(format!("The pings to {hosts} hosts are joined."));
@@ -148,23 +146,25 @@ pub(super) fn join_series(file: &str, series: Vec<PingSeries>) -> PingLog {
     log
 }
 
-/// Lets the lost pings at the end of a log last until this time.
-fn extend_outage(log: &mut PingLog, end: Timestamp) -> Option<()> {
-    let reply = log.entries.iter().rfind(|ping| ping.round_trip.is_some())?.sent;
-    let missing = (end.unix - reply.time?.unix - (log.duration - reply.at)).max(0.0);
-    log.entries.last_mut()?.interval += missing;
-    log.duration += missing;
-    Some(())
+/// Joins the commands of a loop around `ping -c 1` to one series for each host.
+fn with_loops_joined(mut commands: Vec<PingSeries>) -> Vec<PingSeries> {
+    if commands.len() < 2 || commands.iter().any(|command| command.entries.len() > 1) {
+        return commands;
+    }
+    commands.sort_by(|one, other| one.host.cmp(&other.host));
+    commands.dedup_by(|next, kept| {
+        if next.host == kept.host {
+            kept.entries.append(&mut next.entries);
+            kept.is_loop = true;
+        }
+        next.entries.is_empty()
+    });
+    commands
 }
 
 impl PingSeries {
     fn is_silent(&self) -> bool {
         !self.entries.iter().any(Entry::has_reply)
-    }
-
-    /// When its first ping was sent, if that has a reply with a date.
-    fn start(&self) -> Option<Timestamp> {
-        self.entries.first()?.sent_at()
     }
 
     /// The index of the entry with this sequence number. `None` if the number has jumped back.
@@ -202,6 +202,13 @@ impl PingSeries {
             self.entries[index] = entry;
         }
         Ok(())
+    }
+
+    /// Adds the lost pings that only the statistics at the end show. In an excerpt, they can be anywhere.
+    pub(super) fn add_statistics(&mut self, sent: usize, received: usize, line: usize) {
+        if self.entries.iter().filter(|entry| entry.has_reply()).count() == received {
+            self.add_losses_until(sent, line);
+        }
     }
 
     /// Adds lost pings until there are `count`, or more than [`Refusal::check_size`] allows.
@@ -272,7 +279,7 @@ impl PingSeries {
         )
     }
 
-    fn append_to(self, log: &mut PingLog) {
+    fn append_to(self, log: &mut PingLog, mut begins: Begins) {
         let known = self.known_times();
         let mut intervals = self.intervals(&known).unwrap_or_else(|| {
             let (intervals, note) = self.assumed_intervals();
@@ -293,7 +300,8 @@ impl PingSeries {
             let time = entry.sent_at().or(next_time);
             let sent = Position { at: log.duration, time, line: Some(entry.line), file: 0 };
             if !entry.is_damaged {
-                log.entries.push(Ping { sent, interval, round_trip: entry.round_trip });
+                log.entries.push(Ping { sent, interval, round_trip: entry.round_trip, begins });
+                begins = Begins::Nothing;
             }
             next_time = sent.plus(interval).time;
             log.duration += interval;

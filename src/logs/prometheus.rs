@@ -8,7 +8,9 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::histogram::Histograms;
-use super::{Log, LoggedPause, PauseLog, Ping, PingLog, Position, Timestamp, file_error, median, sorted};
+use super::{
+    Begins, Log, LoggedPause, PauseLog, Ping, PingLog, Position, Timestamp, file_error, median, sorted,
+};
 use crate::config::FileError;
 use crate::error::printable;
 use crate::units::numbers::{counted, short_duration, sort_by_number};
@@ -128,11 +130,13 @@ pub(super) fn pings(file: &str, text: &str) -> Result<PingLog, FileError> {
         let timeout = probe_timeout(series).filter(|_| success.is_none() && series.label("phase").is_empty());
         has_guessed |= timeout.is_some();
         let interval = series.step();
+        let mut begins = Begins::Host;
         for (time, value) in series.samples() {
             let has_failed = failures.binary_search_by(|failure| failure.total_cmp(&time)).is_ok();
             let is_lost = has_failed || value == 0.0 || timeout.is_some_and(|timeout| value >= timeout);
             let sent = Position { at: log.duration, time: Timestamp::from_unix(time), ..Position::default() };
-            log.entries.push(Ping { sent, interval, round_trip: (!is_lost).then_some(value) });
+            log.entries.push(Ping { sent, interval, round_trip: (!is_lost).then_some(value), begins });
+            begins = Begins::Nothing;
             log.duration += interval;
         }
         if let Some(TimeRange { from: first, until: last }) = period_of(&[series]) {

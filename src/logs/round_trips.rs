@@ -34,6 +34,18 @@ pub(crate) struct Ping {
     pub interval: f64,
     /// `None` if it was lost.
     pub round_trip: Option<f64>,
+    /// What begins with it.
+    pub begins: Begins,
+}
+
+/// The parts of a log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Begins {
+    Nothing,
+    /// The output of a command.
+    Command,
+    /// The pings to another host.
+    Host,
 }
 
 impl LogEntry for Ping {
@@ -45,7 +57,7 @@ impl LogEntry for Ping {
 impl PingLog {
     /// Reads the output of `ping` or `fping`, or the result of a Prometheus range query.
     pub(crate) fn read(file: &str, text: &str) -> Result<PingLog, FileError> {
-        let log = if prometheus::is_result(text) {
+        let mut log = if prometheus::is_result(text) {
             prometheus::pings(file, text)?
         } else if fping::is_output(text) {
             fping::read(file, text)?
@@ -56,7 +68,43 @@ impl PingLog {
             let help = "expected lines such as: 64 bytes from 192.0.2.1: icmp_seq=1 ttl=57 time=12.3 ms";
             return Err(file_error(file, "holds no replies of a ping", help));
         }
+        log.add_time_between(|_, next| next.begins == Begins::Command);
         Ok(log)
+    }
+
+    /// Adds the time between two parts of a dated log to the last ping before it, as far as it is unusual. The machine
+    /// may have been frozen. After a longer time, somebody has probably started `ping` again.
+    pub(crate) fn add_time_between(&mut self, is_boundary: fn(&Ping, &Ping) -> bool) {
+        const MAX_SECONDS: f64 = 600.0;
+        let (mut gaps, mut last_dated) = (Vec::new(), None::<Position>);
+        for (index, pair) in self.entries.windows(2).enumerate().filter(|_| self.period.is_some()) {
+            last_dated = Some(pair[0].sent).filter(|sent| sent.time.is_some()).or(last_dated);
+            let missing = |from: Position| {
+                Some(pair[1].sent.time?.unix - from.time?.unix - (pair[1].sent.at - from.at))
+            };
+            gaps.extend(
+                last_dated
+                    .filter(|_| is_boundary(&pair[0], &pair[1]))
+                    .and_then(missing)
+                    .map(|gap| (index, gap)),
+            );
+        }
+        // A loop may wait between its commands.
+        let usual = median(gaps.iter().map(|(_, gap)| *gap)).filter(|_| gaps.len() > 2).unwrap_or_default();
+        let (mut gaps, mut added, mut skipped) = (gaps.into_iter().peekable(), 0.0, 0.0);
+        for (index, ping) in self.entries.iter_mut().enumerate() {
+            ping.sent.at += added;
+            let usual = if ping.round_trip.is_some() { usual.max(0.0) } else { 0.0 };
+            match gaps.next_if(|(before, _)| *before == index).map(|(_, gap)| gap - usual) {
+                Some(gap) if gap > MAX_SECONDS && ping.round_trip.is_some() => skipped += gap,
+                Some(gap @ 1.0..) => (ping.interval, added) = (ping.interval + gap, added + gap),
+                _ => {}
+            }
+        }
+        self.duration += added;
+        if skipped > 0.0 {
+            self.notes.push(format!("Skipped {} in which ping was not running.", short_duration(skipped)));
+        }
     }
 
     /// The times of all replies.
@@ -78,7 +126,9 @@ impl PingLog {
 
     /// The groups of pings that were lost in a row.
     pub(super) fn losses(&self) -> impl Iterator<Item = &[Ping]> {
-        let groups = self.entries.chunk_by(|a, b| a.round_trip.is_none() == b.round_trip.is_none());
+        let groups = self
+            .entries
+            .chunk_by(|a, b| a.round_trip.is_none() == b.round_trip.is_none() && b.begins != Begins::Host);
         groups.filter(|group| group[0].round_trip.is_none())
     }
 

@@ -126,6 +126,7 @@ fn no_silence_is_overlooked() {
         true => heading(0) + &stamped(10 * number, 1) + &stamped(10 * number + 1, 2) + &statistics(2, 2),
         false => heading(0) + &statistics(2, 0),
     };
+    let error = |call: &str| format!("ping: {call}: Network is unreachable\n");
     let slow_burst = |number: usize| burst(number).replace("[171593", "[17159").replace(".001]", "0.001]");
     for (case, text, seconds) in [
         ("ping -c 1 in a loop", lines(&|n| single(0, is_up(n).then(|| reply(1, 1)))), 67.0),
@@ -145,6 +146,28 @@ fn no_silence_is_overlooked() {
         ),
         ("an outage at the start", heading(0) + &lines(&|n| reply(n + 2000, 1)), 2001.0),
         ("an outage at the end", lines(&|n| reply(n, 1)) + &statistics(160, 100), 61.0),
+        (
+            "no route in a loop",
+            lines(&|n| if is_up(n) { single(0, Some(reply(1, 1))) } else { error("connect") }),
+            67.0,
+        ),
+        ("no route at the end", lines(&|n| if n > 40 { error("sendmsg") } else { reply(n, 1) }), 61.0),
+        (
+            "a machine that freezes between two commands",
+            burst(1) + &burst(2) + &burst(3) + &burst(4) + &burst(11),
+            61.0,
+        ),
+        (
+            "fping -c 1 in a loop",
+            lines(&|n| format!("a : [0], {}\n", if is_up(n) { "64 bytes, 1 ms" } else { "timed out" })),
+            67.0,
+        ),
+        (
+            "only the summary of fping",
+            "a : [0], 64 bytes, 1 ms\na : xmt/rcv/%loss = 61/1/98%".to_owned(),
+            61.0,
+        ),
+        ("outages of two hosts are not one", "a : 1 - - -\nb : - - - 1".to_owned(), 3.0),
         ("a frozen machine", lines(&|n| stamped(n + if n > 50 { 60 } else { 0 }, n)), 61.0),
         (
             "one that loses a ping",
@@ -283,6 +306,10 @@ fn each_observation_of_a_histogram_is_a_pause_as_long_as_its_bucket_allows() {
         assert_eq!(found.join(" "), expected, "{text}");
     }
     for (text, reason) in [
+        (
+            "[1.0s] GC(0) Pause Full 9s\ngc 1 @2.0s 0%: 3+5+7 ms clock".to_owned(),
+            "log has pauses of Java, and of Go in line 2",
+        ),
         (buckets.to_owned(), "log does not say how much time its histogram covers"),
         (format!("{buckets}{uptime}b_seconds_bucket{{le=\"1\"}} 2"), "log has no histogram of pauses"),
         (

@@ -90,6 +90,22 @@ fn several_and_gzipped_logs_are_read() {
 }
 
 #[test]
+fn the_time_between_two_files_of_pings_is_a_silence_unless_it_is_long() {
+    let files = ["a.log", "b.log"].map(|name| scratch(&format!("rotated-{name}")).join(name));
+    for (second_start, note) in
+        [(160, "A gap of 61 s"), (3700, "Skipped 60 min in which ping was not running")]
+    {
+        for (file, start) in files.iter().zip([0, second_start]) {
+            let reply =
+                |n| format!("[{}.001] 64 bytes from a: icmp_seq={n} ttl=9 time=1 ms\n", 1_700_000_000 + n);
+            fs::write(file, (start..start + 100).map(reply).collect::<String>()).expect("it can be written");
+        }
+        let notes = hbsim_ok(&["measure", "--ping", utf8(&files[0]), utf8(&files[1])]).stderr;
+        assert!(notes.replace('\n', " ").contains(note), "{notes}");
+    }
+}
+
+#[test]
 fn results_do_not_need_their_logs() {
     let folder = scratch("results-without-logs");
     let [log, out, report] = ["ping.log", "out", "report.html"].map(|name| folder.join(name));
