@@ -18,9 +18,11 @@ pub fn compare(effort: Effort) -> Result<(), Failure> {
     let names =
         systems.as_array().ok_or("hbsim lists no systems")?.iter().filter_map(|row| row["scenario"].as_str());
     println!("## Presets in `zone`: seconds of processor time\n");
-    println!("| preset | false positives per year | `run` | `tune` | `tune` with goals | its answer |");
-    println!("|---|---|---:|---:|---:|---|");
-    let (mut times, mut imprecise) = ([const { Vec::new() }; 3], Vec::new());
+    println!(
+        "| preset | false positives per year | `run` | `tune` | `tune` with goals | its answer | `tune --survive` |"
+    );
+    println!("|---|---|---:|---:|---:|---|---:|");
+    let (mut times, mut imprecise) = ([const { Vec::new() }; 4], Vec::new());
     for name in names.step_by(if effort.quick { QUICK_STEP } else { 1 }) {
         let (run_s, rows) = ask(&hbsim, &format!("run {name} --in zone --replications 1 --threads 1"))?;
         let per_year = |end| number(&rows[0][format!("false_positives_per_month{end}")]) * 365.0 / 30.0;
@@ -33,6 +35,8 @@ pub fn compare(effort: Effort) -> Result<(), Failure> {
         let limit = 2.0 * number(&review["current"]["detection"]["value"]);
         let goals = format!("--detect {limit:.1}s --false-positives 1/month");
         let (search_s, search) = ask(&hbsim, &format!("tune {name} {goals} --threads 1"))?;
+        let length = 2.0 * number(&review["current"]["survives_outage_s"]).max(1.0);
+        let (survive_s, _) = ask(&hbsim, &format!("tune {name} --survive {length}s --threads 1"))?;
         let answer = match (&search["kept"], &search["recommendation"]) {
             (Value::Bool(true), _) => "keep",
             (_, Value::Null) => "no setting",
@@ -40,13 +44,18 @@ pub fn compare(effort: Effort) -> Result<(), Failure> {
         };
         let rate =
             if high < 1.0 { "below 1".to_owned() } else { format!("{rate:.1} ({low:.1} to {high:.1})") };
-        println!("| {name} | {rate} | {run_s:.1} | {review_s:.1} | {search_s:.1} | {answer} |");
-        times.iter_mut().zip([run_s, review_s, search_s]).for_each(|(times, time)| times.push(time));
+        println!(
+            "| {name} | {rate} | {run_s:.1} | {review_s:.1} | {search_s:.1} | {answer} | {survive_s:.1} |"
+        );
+        times
+            .iter_mut()
+            .zip([run_s, review_s, search_s, survive_s])
+            .for_each(|(times, time)| times.push(time));
     }
-    let [run, review, search] = times.clone().map(median);
-    println!("| median | | {run:.1} | {review:.1} | {search:.1} | |");
-    let [run, review, search] = times.map(|times| times.into_iter().fold(0.0, f64::max));
-    println!("| slowest | | {run:.1} | {review:.1} | {search:.1} | |");
+    let [run, review, search, survive] = times.clone().map(median);
+    println!("| median | | {run:.1} | {review:.1} | {search:.1} | | {survive:.1} |");
+    let [run, review, search, survive] = times.map(|times| times.into_iter().fold(0.0, f64::max));
+    println!("| slowest | | {run:.1} | {review:.1} | {search:.1} | | {survive:.1} |");
     if imprecise.is_empty() {
         Ok(())
     } else {

@@ -9,6 +9,7 @@ use crate::report::Report;
 use crate::runner::{Effort, FaultSampler, Plan, RunId, Runner};
 use crate::scenario::{Scenario, built_in};
 use crate::tuning::{Goals, Precision, Risks, Settings, Simulator, Tuning, tune};
+use crate::units::time::Span;
 
 pub(super) struct TuneJob {
     input: ScenarioInput,
@@ -42,7 +43,7 @@ impl TuneJob {
     }
 
     pub(super) fn execute(&self, execution: &mut Execution) -> Result<Report, Error> {
-        let mut steps = Steps { execution, count: 0, needs_survival: self.goals.survival.is_some() };
+        let mut steps = Steps { execution, count: 0 };
         let mut tuning = tune(&self.settings, self.unrestricted.as_ref(), self.goals, &mut steps)?;
         self.add_other_conditions(&mut tuning, &mut steps)?;
         execution.check_interrupted()?;
@@ -81,7 +82,6 @@ impl TuneJob {
 struct Steps<'a> {
     execution: &'a mut Execution,
     count: u32,
-    needs_survival: bool,
 }
 
 impl Simulator for Steps<'_> {
@@ -101,11 +101,15 @@ impl Simulator for Steps<'_> {
     ) -> Result<Risks, Error> {
         match precision {
             Precision::Full => self.sample(scenario, Effort { limit, ..Effort::FULL }, true),
-            Precision::Rough if self.needs_survival => {
-                self.sample(scenario, Effort { limit, proof: Effort::FULL.proof, ..Effort::ROUGH }, true)
-            }
             Precision::Rough => self.sample(scenario, Effort { limit, ..Effort::ROUGH }, false),
         }
+    }
+
+    fn survives(&mut self, scenario: &Scenario, length: Span) -> Result<bool, Error> {
+        self.count += 1;
+        self.execution.sample(RunId { combination: self.count, run: 0 }, scenario, |control| {
+            FaultSampler::new(scenario, Effort::FULL, control).survives(length.seconds())
+        })
     }
 }
 

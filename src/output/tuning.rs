@@ -88,6 +88,11 @@ fn answer(tuning: &Tuning) -> String {
     if tuning.advice == Advice::Change && goals.detection.is_none() {
         sentences.push(detection_sentence(tuning));
     }
+    let lacks_margin =
+        goals.detection.is_some_and(|goal| chosen.detection.time.high >= goal.limit_with_margin());
+    if tuning.advice == Advice::Change && lacks_margin {
+        sentences.push("It leaves less than 5 % of the detection goal as a margin.".to_owned());
+    }
     if tuning.advice != Advice::NoSetting {
         sentences
             .extend(chosen.setting.known_problems().iter().map(|warning| format!("Warning: {warning}.")));
@@ -122,7 +127,7 @@ fn detection_sentence(tuning: &Tuning) -> String {
     let detection = &tuning.chosen.detection;
     match detection.time.value {
         f64::INFINITY => format!("{} of the crashes are never detected.", percent(detection.undetected)),
-        time => format!("A crash is detected within {} (p99).", short_duration(time)),
+        time => format!("A dead machine is detected within {} (p99).", short_duration(time)),
     }
 }
 
@@ -217,6 +222,9 @@ fn options(tuning: &Tuning) -> Vec<String> {
             paragraphs
                 .push(format!("Option: avoid {}. The other false positives meet the goal.", cause.name));
         }
+    }
+    if tuning.advice == Advice::NoSetting && goals.detection.is_none() && goals.messages.is_none() {
+        paragraphs.push("A longer interval was not tried. You can give one with --set.".to_owned());
     }
     if let Some(slower) = &tuning.slower {
         let time = short_duration(slower.detection.time.high);

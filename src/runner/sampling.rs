@@ -27,6 +27,7 @@ use trials::{Spacing, Trials};
 const ONCE_A_YEAR: f64 = 1.0 / (365.0 * 86_400.0);
 /// Faults are not simulated if they could add less than this, even with a false positive for each node.
 const NEGLIGIBLE: f64 = 1e-6 * ONCE_A_YEAR;
+const LOSSES_IN_A_ROW: &str = "lost or late heartbeats in a row";
 
 /// How much to simulate. The time is estimated from the scenario, so results do not depend on the machine.
 #[derive(Clone, Copy, Debug)]
@@ -62,6 +63,9 @@ impl Effort {
 }
 
 /// The long-term rate of a count or a sum, for scenarios that share their traffic. Each has the same result as alone.
+///
+/// Faults of many timeouts are cut short. So a metric that grows with their length, such as a downtime, is too low if
+/// such faults matter.
 pub fn sample_together(
     scenarios: &[&Scenario],
     metric: Metric,
@@ -123,13 +127,15 @@ impl<'a> FaultSampler<'a> {
         let mut per_s = simulated;
         per_s.high += left_out + classes.iter().map(FaultClass::uncertainty_of_log).fold(0.0, libm::hypot);
         if self.trials.metric() == Metric::FalsePositives {
-            // The simulation overrules the formula.
             let limit = if is_counted { 0.0 } else { ordinary_limit };
-            let calculated = coincidences(&ChanceSilences::expected(self.scenario), &classes, limit);
+            let link = ChanceSilences::expected(self.scenario);
+            let mut calculated = coincidences(&link, &classes, limit);
             let cautious =
                 ChanceSilences::cautious(self.scenario).map(|link| coincidences(&link, &classes, limit));
-            per_s.value += total(&calculated);
             per_s.high += total(&calculated).max(cautious.as_deref().map_or(0.0, total));
+            // The simulation overrules the formula. If it has refuted it, only its own upper limit remains.
+            calculated.retain(|(name, rate)| name != LOSSES_IN_A_ROW || *rate < limit);
+            per_s.value += total(&calculated);
             parts.extend(calculated);
         }
         let is_major = |class: &&FaultClass| class.samples().value() > 0.1 * per_s.value;
@@ -168,7 +174,7 @@ impl<'a> FaultSampler<'a> {
 /// What is too rare even for fault sampling: chance losses in a row, alone or next to a fault that is harmless by itself,
 /// and two such faults in a row. The rate of losses alone is known to be below `limit`.
 fn coincidences(link: &ChanceSilences<'_>, classes: &[FaultClass], limit: f64) -> Vec<(String, f64)> {
-    let mut parts = vec![("lost or late heartbeats in a row".to_owned(), link.rate().min(limit))];
+    let mut parts = vec![(LOSSES_IN_A_ROW.to_owned(), link.rate().min(limit))];
     let harmless: Vec<&FaultClass> = classes.iter().filter(|class| !class.has_effect()).collect();
     for class in &harmless {
         let rate = class.disturbances.iter().map(|disturbance| link.rate_around(disturbance)).sum();

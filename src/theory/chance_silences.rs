@@ -63,6 +63,8 @@ impl ChanceSilences<'_> {
         let (observers, quorum) = topology.detection.observers_and_quorum();
         let channels = network.channels.len().max(1) as u32;
         let per_member = topology.cost.watches.max(topology.cost.table_entries).max(1.0);
+        let per_member = if quorum > observers { 0.0 } else { per_member };
+        let quorum = quorum.min(observers);
         ChanceSilences {
             link: Link::of(scenario),
             links: f64::from(cluster.members) * per_member * f64::from(channels),

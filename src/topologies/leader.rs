@@ -398,7 +398,7 @@ impl Predictable for Leader {
                 max,
                 followers: cluster.members - 1,
                 also_probe: self.heartbeats == HeartbeatSenders::All,
-                quorum: if self.pre_vote && !self.evict_followers { cluster.members.div_ceil(2) } else { 1 },
+                quorum: if self.pre_vote && !self.evict_followers { cluster.members / 2 + 1 } else { 1 },
             },
             no_false_positive_formula: "the election timeout is random",
             ..TopologyModel::new(self.heartbeat_schedule, cost)

@@ -189,9 +189,7 @@ impl DetectionModel {
     pub(crate) fn observers_and_quorum(self) -> (u32, u32) {
         match self {
             DetectionModel::Observers { observers, quorum, .. }
-            | DetectionModel::ElectionTimeout { followers: observers, quorum, .. } => {
-                (observers, quorum.min(observers))
-            }
+            | DetectionModel::ElectionTimeout { followers: observers, quorum, .. } => (observers, quorum),
             _ => (1, 1),
         }
     }

@@ -26,6 +26,9 @@ pub(crate) trait Simulator {
         precision: Precision,
         limit: Option<f64>,
     ) -> Result<Risks, Error>;
+
+    /// Roughly whether every node survives a pause and an outage of this length.
+    fn survives(&mut self, scenario: &Scenario, length: Span) -> Result<bool, Error>;
 }
 
 /// Whether results only guide the search, or are an answer.
@@ -39,7 +42,7 @@ pub(crate) enum Precision {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Risks {
     pub false_positives: LongTermRate,
-    /// A rough result only has it if that is a goal.
+    /// A rough result does not have it.
     pub survival: Survival,
     /// The estimated CPU time that it took, in seconds.
     pub cost: f64,
@@ -98,6 +101,7 @@ pub(super) struct Assessor<'a> {
     simulator: &'a mut dyn Simulator,
     detections: BTreeMap<Vec<String>, Detection>,
     risks: BTreeMap<(Vec<String>, Precision), Risks>,
+    survivals: BTreeMap<Vec<String>, bool>,
     traffic: BTreeMap<Vec<String>, Traffic>,
 }
 
@@ -107,8 +111,8 @@ impl<'a> Assessor<'a> {
         goals: Goals,
         simulator: &'a mut dyn Simulator,
     ) -> Assessor<'a> {
-        let (detections, risks, traffic) = Default::default();
-        Assessor { settings, goals, simulator, detections, risks, traffic }
+        let (detections, risks, survivals, traffic) = Default::default();
+        Assessor { settings, goals, simulator, detections, risks, survivals, traffic }
     }
 
     pub(super) fn candidate(&mut self, setting: &Setting) -> Result<Candidate, Error> {
@@ -142,6 +146,14 @@ impl<'a> Assessor<'a> {
         })
     }
 
+    fn survives(&mut self, setting: &Setting, length: Span) -> Result<bool, Error> {
+        remembered(&mut self.survivals, setting.assignments.clone(), || {
+            let watch = Watch::of(&setting.scenario);
+            let is_possible = length.seconds() < watch.longest_timeout + watch.gap;
+            Ok(is_possible && self.simulator.survives(&self.settings.with(&setting.assignments)?, length)?)
+        })
+    }
+
     fn traffic(&mut self, setting: &Setting) -> Result<Traffic, Error> {
         remembered(&mut self.traffic, setting.assignments.clone(), || {
             let watch = Watch::of(&setting.scenario);
@@ -170,7 +182,10 @@ impl<'a> Assessor<'a> {
             factor = self.risks(setting, Precision::Rough)?.false_positives.per_s.times(1.0 / limit);
         }
         if let Some(goal) = self.goals.survival {
-            let needed = goal.seconds() / self.risks(setting, Precision::Rough)?.survival.shorter();
+            let needed = match self.survives(setting, goal)? {
+                true => 0.0,
+                false => 1.0 + goal.seconds() / Watch::of(&setting.scenario).timeout,
+            };
             let [low, value, high] = [factor.low, factor.value, factor.high].map(|end| end.max(needed));
             factor = Bounds { low, value, high };
         }

@@ -146,7 +146,7 @@ impl DetectionGoal {
     }
 
     /// The seconds that a recommendation may use, unless only the last 5 % meet the other goals.
-    pub(super) fn limit_with_margin(&self) -> f64 {
+    pub(crate) fn limit_with_margin(&self) -> f64 {
         0.95 * self.limit.seconds()
     }
 

@@ -83,7 +83,7 @@ pub(crate) fn tune(
             (Advice::Keep, current.setting.clone())
         } else if settings.is_fixed() {
             (Advice::CheckFailed, current.setting.clone())
-        } else if let Some(found) = search.advisable()? {
+        } else if let Some(found) = search.instead_of(&current)? {
             (Advice::Change, found)
         } else {
             (
@@ -126,6 +126,15 @@ struct Nearest {
 }
 
 impl<'a> Search<'a> {
+    /// A recommendation. Without one, only a setting that is clearly better than the current one is the nearest.
+    fn instead_of(&mut self, current: &Candidate) -> Result<Option<Setting>, Error> {
+        if self.settings.allows_current() && current.misses(&self.goals) == [GoalKind::FalsePositives] {
+            let distance = current.false_positives(&self.goals).value / self.goals.rate_or_default().limit;
+            self.note(Nearest { setting: current.setting.clone(), is_too_slow: false, distance });
+        }
+        self.advisable()
+    }
+
     fn advisable(&mut self) -> Result<Option<Setting>, Error> {
         match self.find(Choice::Preferred)? {
             None if self.goals.detection.is_some() => self.find(Choice::Advisable),

@@ -113,7 +113,7 @@ fn at_least_nine_of_ten_intervals_contain_the_rate_of_long_runs() {
         let mean = sampled.iter().map(|rate| rate.value).sum::<f64>() / f64::from(SEEDS);
         table.push((name, covered as f64 / f64::from(SEEDS), mean / counted));
     }
-    #[expect(clippy::print_stdout, reason = "the figures for docs/recommendations.md")]
+    #[expect(clippy::print_stdout, reason = "the figures for docs/metrics.md")]
     table.iter().for_each(|(name, share, ratio)| println!("{name}: {share:.2} contain it; ratio {ratio:.3}"));
     assert!(table.iter().all(|(_, share, _)| *share >= 0.9));
 }
@@ -181,6 +181,25 @@ fn sampled_rates_have_the_values_that_are_derived_by_hand() {
     ] {
         let found = sample(&[&scenario(3.5, loss, &[&fault])], metric)[0];
         assert!((found.value / expected - 1.0).abs() < 0.1, "{case}: {found:?} instead of {expected}");
+    }
+}
+
+/// Every 10 minutes, 8 nodes pause for longer than the timeout. The time between faults has false positives, too.
+#[test]
+fn a_fault_that_returns_at_fixed_times_counts_as_often_as_it_occurs() {
+    let conditions = "conditions={name='test',loss=0.05,faults=[{name='a',kind='pause',nodes='all',at='1m',every='10m',for='1m'}]}";
+    let sampled =
+        Experiment::new(program(), &["topology={kind='centralized'}", TIMEOUT, conditions]).sampled(1);
+    let by_losses = 0.9 * 0.95 * 0.05 * 0.05 * 0.05;
+    assert!((sampled.value / (8.0 * MONTH_S * (1.0 / 600.0 + by_losses)) - 1.0).abs() < 0.03, "{sampled:?}");
+}
+
+#[test]
+fn a_cluster_that_cannot_elect_another_leader_has_no_false_positives() {
+    for nodes in ["1", "2"] {
+        let text =
+            hbsim_ok(&["run", "etcd-raft", "--in", "zone", "--nodes", nodes, "--set", "faults=[]"]).stdout;
+        assert!(text.contains("a false positive less than once in"), "{text}");
     }
 }
 

@@ -35,8 +35,8 @@ pub(super) struct FaultClass {
 
 /// What a class consists of.
 pub(super) enum Members {
-    /// Periods of this length without rare faults. They begin after `start`.
-    OrdinaryTime { frequent: Vec<FaultConfig>, start: f64, length: f64 },
+    /// Periods of this length without rare faults. They begin at a random time within `start`.
+    OrdinaryTime { frequent: Vec<FaultConfig>, start: MinMax, length: f64 },
     /// Faults with a length from a part of a distribution.
     Faults { exposure: usize, lengths: LatencyDistribution, range: MinMax },
     /// Events of a log.
@@ -119,11 +119,16 @@ impl FaultSampler<'_> {
         let reaction = self.trials.spacing.reaction;
         let length =
             self.trials.affordable(self.effort.usual / 100.0).clamp(2.0 * reaction, 4096.0 * reaction);
+        // Faults that return at fixed times must be in it as often as in the long term.
+        let periods = frequent.iter().filter_map(|fault| fault.disturbance_timing()?.period());
+        let period = periods.max().map_or(0.0, Span::seconds);
+        let length = if period > 0.0 { (length / period).ceil() * period } else { length };
+        let start = MinMax { min: start.seconds(), max: start.seconds() + period };
         FaultClass {
             name: names.join(" or "),
             fault: usize::MAX,
             rate: 1.0 / length,
-            members: Members::OrdinaryTime { frequent, start: start.seconds(), length },
+            members: Members::OrdinaryTime { frequent, start, length },
             key: RunKey::COMMON.with(length.to_bits()),
             is_survived: false,
             disturbances: Vec::new(),
@@ -224,7 +229,8 @@ impl FaultSampler<'_> {
             let trials = self.draw(&class.members, self.trials.random(key));
             class.results.means.push(match &class.members {
                 Members::OrdinaryTime { frequent, start, length } => {
-                    self.trials.ordinary(key, frequent, *start, *length)?
+                    let start = start.min + self.trials.random(key).fraction() * (start.max - start.min);
+                    self.trials.ordinary(key, frequent, start, *length)?
                 }
                 _ => self.trials.mean_effect(key, &trials, has_background || class.is_survived)?,
             });
@@ -250,9 +256,9 @@ impl FaultSampler<'_> {
                     exposure.trial(target, length_within(lengths, *range, level).min(self.longest_trial()))
                 })
             }
-            Members::Logged(series) => {
-                spread(series.nodes(), &|node, level| series.trial(node, level, self.scenario.cluster()))
-            }
+            Members::Logged(series) => spread(series.nodes(), &|node, level| {
+                series.trial(node, level, self.scenario.cluster(), self.longest_trial())
+            }),
         }
     }
 }

@@ -29,11 +29,14 @@ impl LogSeries {
         self.nodes.len()
     }
 
-    /// The series at this level between 0 and 1, on one of the nodes.
-    pub(super) fn trial(&self, node: usize, level: f64, cluster: Cluster) -> Trial {
+    /// The series at this level between 0 and 1, on one of the nodes. No event lasts longer than `longest`.
+    pub(super) fn trial(&self, node: usize, level: f64, cluster: Cluster, longest: f64) -> Trial {
         let event = |event: &ReplayEvent| {
             let (target, effect) = event.effect_on(self.nodes[node % self.nodes()], cluster);
-            TrialEvent { start: event.at.seconds(), length: event.r#for.seconds(), target, effect }
+            // Each second of packet loss or latency is another chance for a false positive.
+            let is_silence = matches!(event.kind, ReplayKind::Pause | ReplayKind::Outage);
+            let length = event.r#for.seconds().min(if is_silence { longest } else { f64::INFINITY });
+            TrialEvent { start: event.at.seconds(), length, target, effect }
         };
         self.series[((level * self.count() as f64) as usize).min(self.count() - 1)]
             .iter()
@@ -85,13 +88,27 @@ impl FaultSampler<'_> {
                 rate: rate * series.len() as f64,
                 key,
                 is_survived,
-                disturbances: series.iter().map(disturbance).collect(),
+                disturbances: with_similar_merged(series.iter().map(disturbance).collect()),
                 members: Members::Logged(LogSeries { series, nodes: nodes.clone() }),
                 results: Results::default(),
             });
         }
         Ok(classes)
     }
+}
+
+/// Lets a single pause or outage stand for those that follow it and are hardly shorter.
+fn with_similar_merged(mut disturbances: Vec<Disturbance>) -> Vec<Disturbance> {
+    disturbances.dedup_by(|next, kept| {
+        let ([shorter], [longer]) = (&next.events[..], &kept.events[..]) else { return false };
+        let is_similar = matches!(longer.kind, ReplayKind::Pause | ReplayKind::Outage)
+            && shorter.length() > 0.98 * longer.length();
+        if is_similar {
+            kept.rate += next.rate;
+        }
+        is_similar
+    });
+    disturbances
 }
 
 /// Divides a log where it is quiet for longer than `timeout`. Parts above `longest` are divided at their longest quiet time.

@@ -39,7 +39,20 @@ impl FaultSampler<'_> {
         })
     }
 
-    /// The same for one kind of fault, and for some roles.
+    /// Whether every node survives a pause and an outage of this length. That is much faster to find out.
+    pub(crate) fn survives(&mut self, length: f64) -> Result<bool, Error> {
+        let exposures = Exposure::pauses_and_outages(self.scenario).len();
+        for trials in [1, self.trials_of_proof()] {
+            for exposure in 0..exposures {
+                if self.is_harmful(exposure, length * length_at(1), trials)? {
+                    return Ok(false);
+                }
+            }
+        }
+        Ok(true)
+    }
+
+    /// The longest harmless length of one kind of fault, for some roles.
     pub(super) fn survived_by(
         &mut self,
         kind: ReplayKind,
