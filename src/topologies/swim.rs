@@ -185,6 +185,7 @@ impl Topology for Swim {
             gossip_scheduled: false,
             gossip_phase: now.since_start(),
             records: Vec::new(),
+            recorded_members: Vec::new(),
             relayed_probes: Vec::new(),
         };
         self.heartbeat_schedule.start(context, me, Timer::Probe);

@@ -27,6 +27,8 @@ pub(crate) struct MemberState {
     pub(super) gossip_phase: Span,
     /// Members that are not simply alive with incarnation 0, sorted by id.
     pub(super) records: Vec<MemberRecord>,
+    /// Their ids. Searching the records themselves would cause several times as many cache misses.
+    pub(super) recorded_members: Vec<NodeId>,
     /// Probes of other members that asked me for help, until the target answers.
     pub(super) relayed_probes: Vec<RelayedProbe>,
 }
@@ -132,6 +134,7 @@ impl MemberState {
             }
             Err(position) => {
                 self.records.insert(position, record);
+                self.recorded_members.insert(position, member);
                 MemberStatus::Alive
             }
         }
@@ -144,7 +147,7 @@ impl MemberState {
     }
 
     fn position_of(&self, member: NodeId) -> Result<usize, usize> {
-        self.records.binary_search_by_key(&member, |record| record.member)
+        self.recorded_members.binary_search(&member)
     }
 }
 
