@@ -7,6 +7,7 @@
 //! records of a scenario it gives an estimate with its interval in `summary.csv`.
 
 mod comparison;
+mod followed;
 mod formula;
 mod long_term;
 mod metric;
@@ -16,6 +17,7 @@ pub use comparison::IntervalMethod;
 pub(crate) use comparison::{
     MetricDifference, NoIntervalReason, RunContributions, ScenarioMetrics, metric_differences,
 };
+use followed::with_sampled_members;
 pub(crate) use formula::{CrashDuration, CrashDurations, DetectedBy, MetricFormula, Statistic};
 pub use long_term::LongTermRate;
 pub(crate) use long_term::{RateCause, Survival};
@@ -35,7 +37,9 @@ impl Estimates {
     pub fn of(records: &[RunRecord]) -> Estimates {
         let samples = CrashDurations::of(records);
         let estimate = |metric: &Metric| {
-            let counted = || metric.formula().estimate(records, &samples);
+            let counted = || {
+                Some(with_sampled_members(metric.formula().estimate(records, &samples)?, *metric, records))
+            };
             metric.applies_to(records).then(|| metric.sampled(records).or_else(counted)).flatten()
         };
         Estimates(Metric::ALL.iter().map(estimate).collect())

@@ -248,6 +248,12 @@ impl Scenario {
             _ => table.required_table("detector", "kind = \"misses\"", read_detector),
         };
         let verdict = table.table_or_defaults("verdict", |table| VerdictConfig::read(table, &has_detector));
+        if properties.as_ref().is_some_and(|properties| properties.follows_sample)
+            && verdict.as_ref().and_then(|verdict| verdict.policy?.limit).is_some()
+        {
+            let reason = "a `limit` counts all suspected nodes, but only a sample of them is followed";
+            table.report("verdict", reason, "add follow = \"all\" to [topology], or delete the limit");
+        }
         let context = FaultReadContext {
             cluster,
             regions,

@@ -37,6 +37,11 @@ pub(crate) trait Advice: DynDetector {
         0.0
     }
 
+    /// Whether it still needs them if it knows that no more heartbeats will arrive.
+    fn needs_history_bytes_for(&self, _heartbeats: f64) -> bool {
+        true
+    }
+
     /// Whether its timeout depends on the heartbeats that it received.
     fn learns(&self) -> bool {
         false

@@ -96,6 +96,10 @@ impl<'a> Detector for AnyDetector<'a> {
         forward!(self.reply_missed(history, since))
     }
 
+    fn limit_heartbeats(&self, history: &mut AnyHistory<'a>, count: u64) {
+        forward!(self.limit_heartbeats(history, count))
+    }
+
     fn trusted_again(&self, history: &mut AnyHistory<'a>) {
         forward!(self.trusted_again(history))
     }
@@ -138,6 +142,7 @@ pub trait DynHistory {
     fn silent_since(&self) -> Time;
     fn next_heartbeat_announced(&mut self, period: Span);
     fn reply_missed(&mut self, since: Time);
+    fn limit_heartbeats(&mut self, count: u64);
     fn trusted_again(&mut self);
 }
 
@@ -165,6 +170,10 @@ impl<D: Detector> DynHistory for HistoryWithDetector<'_, D> {
 
     fn reply_missed(&mut self, since: Time) {
         self.detector.reply_missed(&mut self.history, since);
+    }
+
+    fn limit_heartbeats(&mut self, count: u64) {
+        self.detector.limit_heartbeats(&mut self.history, count);
     }
 
     fn trusted_again(&mut self) {

@@ -137,6 +137,13 @@ impl Detector for Phi {
         IntervalHistory { last: now, window: Window::default() }
     }
 
+    fn limit_heartbeats(&self, history: &mut IntervalHistory, count: u64) {
+        // The first heartbeat can add two intervals.
+        if history.window.len() == 0 && count < self.window.into() {
+            history.window = Window::that_never_fills();
+        }
+    }
+
     fn heartbeat_received(&self, history: &mut IntervalHistory, arrival: HeartbeatArrival) {
         if history.window.len() == 0 {
             let [shorter, longer] = self.initial_intervals();
@@ -225,6 +232,10 @@ impl Advice for Phi {
             |limit: Span| steady.loss == 0.0 && limit.seconds() >= mean + MARGIN * deviation;
         let is_known = limits.into_iter().flatten().all(is_never_reached);
         is_known.then_some(SilenceBeforeSuspicion::of(silence_timeout))
+    }
+
+    fn needs_history_bytes_for(&self, heartbeats: f64) -> bool {
+        heartbeats + 3.0 >= self.window.into()
     }
 
     fn history_bytes(&self, heartbeats: f64) -> f64 {

@@ -7,7 +7,10 @@ use crate::units::time::Span;
 /// The last durations, in nanoseconds. Values beyond ±[`Window::MAX_VALUE`] are clamped.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Window {
+    /// Empty if none of them will ever be removed.
     values: Vec<i64>,
+    count: u32,
+    never_fills: bool,
     /// Index of the oldest value, once the window is full.
     oldest: u32,
     sum: i128,
@@ -21,6 +24,11 @@ impl Window {
     const MAX_VALUE: i64 = 1 << 52;
     const BYTES_PER_VALUE: f64 = size_of::<i64>() as f64;
 
+    /// An empty window that gets no more values than fit into it. It only needs their sums.
+    pub(super) fn that_never_fills() -> Window {
+        Window { never_fills: true, ..Window::default() }
+    }
+
     /// Adds a value, and removes the oldest if there are `max_values` already.
     #[inline]
     pub(super) fn push(&mut self, value: i64, max_values: u32) {
@@ -29,8 +37,11 @@ impl Window {
         self.sum += signed;
         self.squares += square;
         if self.len() < max_values {
-            self.grow(max_values);
-            self.values.push(value);
+            self.count += 1;
+            if !self.never_fills {
+                self.grow(max_values);
+                self.values.push(value);
+            }
             return;
         }
         let old = i128::from(std::mem::replace(&mut self.values[self.oldest as usize], value));
@@ -49,20 +60,21 @@ impl Window {
         }
     }
 
+    #[inline]
     pub(super) fn len(&self) -> u32 {
-        self.values.len() as u32
+        self.count
     }
 
     /// The mean; 0 without values.
     #[inline]
     pub(super) fn mean(&self) -> f64 {
-        if self.values.is_empty() { 0.0 } else { to_f64(self.sum) / f64::from(self.len()) }
+        if self.count == 0 { 0.0 } else { to_f64(self.sum) / f64::from(self.len()) }
     }
 
     /// The population variance; 0 without values.
     #[inline]
     pub(super) fn variance(&self) -> f64 {
-        if self.values.is_empty() {
+        if self.count == 0 {
             return 0.0;
         }
         // Computed around an integer near the mean, so that large numbers are subtracted exactly.

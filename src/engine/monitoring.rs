@@ -96,6 +96,8 @@ pub(crate) struct FailureDetector<D: Detector> {
     notifies_observers: bool,
     /// See [`Properties::expiry_is_final`].
     expiry_is_final: bool,
+    /// The most heartbeats that a subject in a table can have in this run.
+    pub max_heartbeats: Option<u64>,
     /// Compares the opinions with the truth.
     pub scorer: Scorer,
 }
@@ -175,6 +177,7 @@ impl<D: Detector> FailureDetector<D> {
             notifications: Vec::new(),
             notifies_observers: properties.reacts_to_verdicts,
             expiry_is_final: properties.expiry_is_final,
+            max_heartbeats: None,
             scorer,
         }
     }

@@ -12,9 +12,11 @@ pub(crate) mod run_outcome;
 mod wrong_opinions;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use super::cluster::{Cluster, NodeId, Pair};
-use super::outcome::run_outcome::{MissingCounts, Outcome, WrongOpinion, WrongOpinionEnd};
+use super::followed::FollowedMembers;
+use super::outcome::run_outcome::{MissingCounts, Outcome, SampleOfMembers, WrongOpinion, WrongOpinionEnd};
 use super::traits::{Authority, Properties, Watches};
 use crate::units::time::{Span, Time};
 use availability::SplitBrain;
@@ -64,6 +66,8 @@ struct SubjectOpinions {
     declared_since: Time,
     /// Since when the subject has been marked down although it is up.
     falsely_down_since: Option<Time>,
+    /// How often that has happened.
+    false_positives: u64,
     /// Present wrong opinions, by observer.
     wrong_opinions: BTreeMap<NodeId, WrongOpinion>,
     /// Observers that started to watch the subject when it was already down, and when they did.
@@ -104,6 +108,8 @@ pub(crate) struct Scorer {
     counted_until: Time,
     /// Crashes of nodes that have not restarted, by node.
     open_crashes: BTreeMap<NodeId, OpenCrash>,
+    /// What happens to a followed subject counts for all members that it stands for.
+    pub followed: Rc<FollowedMembers>,
     outcome: Outcome,
 }
 
@@ -143,6 +149,7 @@ impl Scorer {
             split_brain: SplitBrain::default(),
             counted_until: Time::ZERO,
             open_crashes: BTreeMap::new(),
+            followed: Rc::default(),
             outcome,
         }
     }
@@ -270,11 +277,30 @@ impl Scorer {
             self.cut_off_false_downtime(subject, end);
         }
         self.add_split_brain_time(end);
+        self.outcome.sample = self.followed.is_sample().then(|| self.sample_of_members());
         self.outcome.leadership = self.leaders.map(|leaders| leaders.finish(end));
         self.outcome.crashes.sort_by_key(|crash| (crash.at, crash.node));
         self.outcome.end = end;
         self.outcome.finish_digest();
         self.outcome
+    }
+
+    /// Neighbouring entries have similar faults. So their differences show how much the members of a group differ (K. M.
+    /// Wolter, "Introduction to Variance Estimation", on systematic samples).
+    fn sample_of_members(&self) -> SampleOfMembers {
+        let (followed, entries) = (&self.followed, self.followed.count(self.counted_nodes));
+        let count =
+            |entry| self.subjects.get(&followed.member_at(entry)).map_or(0, |one| one.false_positives);
+        let variance = |entry: usize| {
+            let (weight, difference) =
+                (followed.weight_at(entry) as f64, count(entry).abs_diff(count(entry - 1)) as f64);
+            weight * (weight - 1.0) * difference * difference / 2.0
+        };
+        SampleOfMembers {
+            followed: entries as u32,
+            largest_weight: (0..entries).map(|entry| followed.weight_at(entry) as u32).fold(1, u32::max),
+            false_positive_variance: (1..entries).map(variance).sum(),
+        }
     }
 
     /// Adds up the time until `now` during which nodes and pairs were up.

@@ -50,6 +50,8 @@ pub enum RandomPurpose {
     Reconnect = 17,
     /// Which faults a run of fault sampling has, and when.
     FaultSample = 18,
+    /// Which members stand for the others in gossip tables.
+    FollowedMembers = 19,
 }
 
 /// All random numbers of one run.

@@ -18,6 +18,8 @@ mod simultaneous;
 mod state;
 mod tcp_messages;
 
+use std::rc::Rc;
+
 use super::cluster::{Cluster, NodeId, Pair};
 use super::control::RunControl;
 use super::digest::Digest;
@@ -34,6 +36,8 @@ use super::outcome::run_outcome::Outcome;
 use super::periodic_timers::PeriodicTimers;
 use super::rng::RandomStreams;
 use super::traits::{Detector, FaultEvent, Properties, Topology};
+use crate::engine::followed::FollowedMembers;
+use crate::engine::traits::FaultEffect;
 use crate::units::time::Time;
 use connection_close::ConnectionClose;
 use fast_path::FastPath;
@@ -110,7 +114,11 @@ pub(crate) fn simulate<T: Topology, D: Detector>(
     control: &RunControl,
 ) -> Option<Vec<EngineOutput>> {
     let properties = topology.properties(run.cluster);
-    let detector = |(id, settings)| failure_detector(run, &properties, DetectorId(id), settings);
+    let followed = Rc::new(match properties.follows_sample {
+        true => FollowedMembers::sample(run.cluster.members, run.faults, run.end, run.random_streams),
+        false => FollowedMembers::ALL,
+    });
+    let detector = |(id, settings)| failure_detector(run, &properties, &followed, DetectorId(id), settings);
     let mut detectors: Vec<FailureDetector<D>> = (0..).zip(settings).map(detector).collect();
     detectors[0].event_log = run.event_filter.clone().map(|filter| Box::new(EventLog::new(filter)));
     let state = SimulationState::new(topology, properties, run, detectors, !control.no_fast_path);
@@ -121,15 +129,28 @@ pub(crate) fn simulate<T: Topology, D: Detector>(
 fn failure_detector<D: Detector>(
     run: &Run<'_>,
     properties: &Properties,
+    followed: &Rc<FollowedMembers>,
     id: DetectorId,
     settings: &MonitoringPolicy<D>,
 ) -> FailureDetector<D> {
     let Run { cluster, network, random_streams, count_from, .. } = *run;
-    let scorer = Scorer::new(cluster, properties, count_from);
+    let mut scorer = Scorer::new(cluster, properties, count_from);
+    scorer.followed = Rc::clone(followed);
     let channels = (network.channel_count(), network.required_channels);
     let mut detector = FailureDetector::new(settings, cluster, properties, channels, random_streams, scorer);
     detector.id = id;
+    detector.max_heartbeats = max_heartbeats(run, properties);
     detector
+}
+
+/// The most heartbeats of one member in a run, if that is known.
+fn max_heartbeats(run: &Run<'_>, properties: &Properties) -> Option<u64> {
+    let is_drift = |event: &FaultEvent| {
+        matches!(event, FaultEvent::Begin { effect: FaultEffect::ClockDrift { .. }, .. })
+    };
+    let interval =
+        properties.shortest_interval.filter(|_| !run.faults.iter().any(|(_, event)| is_drift(event)))?;
+    Some(run.end.since_start().nanos().checked_div(interval.nanos())? + 3)
 }
 
 /// The memory that a run needs for each node, pair and so on.

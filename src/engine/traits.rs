@@ -13,6 +13,7 @@ pub(crate) use super::fault_effect::{
     BlockedDirection, Degradation, DegradedLinks, FaultEffect, FaultEvent, FaultTarget, NetworkPartition,
     PauseEffect, PauseScope, ResumeOrder,
 };
+use super::followed::FollowedMembers;
 use super::network::Sampler;
 pub(crate) use super::network::tcp::{DisconnectPolicy, MessageRole};
 pub(crate) use super::observers::{Authority, ObserverGroup, Watches};
@@ -201,6 +202,10 @@ pub struct Properties {
     pub polls_subjects: bool,
     /// Whether nodes pass on heartbeats of others. Then any lost message can be the reason for a silence.
     pub relays_heartbeats: bool,
+    /// Whether only a sample of the members is watched, which stands for all. See `Context::followed`.
+    pub follows_sample: bool,
+    /// No member has heartbeats more often than this, if its clock is right. Tables then need less memory.
+    pub shortest_interval: Option<Span>,
     /// Whether a node can consider another dead because a third node said so.
     pub relays_opinions: bool,
     /// Whether heartbeats are one-way messages from the subject to its observer. Only these can use several network
@@ -268,14 +273,18 @@ pub(crate) trait Context<T: Topology + ?Sized> {
 
     /// Starts to watch a node: from now on, its silence counts.
     fn watch(&mut self, subject: NodeId);
-    /// Starts to watch all other members.
+    /// The members that have an entry in tables.
+    fn followed(&self) -> &FollowedMembers {
+        const { &FollowedMembers::ALL }
+    }
+    /// Starts to watch all other members that are followed.
     fn watch_all(&mut self);
     /// Stops watching a node.
     fn unwatch(&mut self, subject: NodeId);
     /// Reports a heartbeat of `subject` that was sent at `sent`.
     fn heartbeat_received(&mut self, subject: NodeId, sent: Time);
     /// Reports the heartbeats of several members that came in one message, sent at `sent`. `members[i]` is not zero if
-    /// there was one of member `first + i`. Numbers are faster than `bool` here.
+    /// there was one of the member with the entry `first + i`. Numbers are faster than `bool` here.
     fn heartbeats_received(&mut self, first: u32, members: &[u16], sent: Time);
     /// Reports an answer of `subject`, sent at `sent`, to a request that was sent at `requested_at`.
     fn reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time);
@@ -314,6 +323,9 @@ pub trait Detector: Clone + Sync {
 
     /// The observer starts to watch. Until the first heartbeat, silence counts from `now`.
     fn start(&self, now: Time) -> Self::History;
+
+    /// At most this many heartbeats will arrive in the rest of the run. That may save memory, but must not change results.
+    fn limit_heartbeats(&self, _history: &mut Self::History, _count: u64) {}
 
     /// A heartbeat arrives.
     fn heartbeat_received(&self, history: &mut Self::History, arrival: HeartbeatArrival);

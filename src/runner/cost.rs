@@ -6,6 +6,7 @@ mod tables;
 mod tests;
 
 use super::ScenarioRunner;
+use crate::engine::followed::FollowedMembers;
 use crate::engine::network::Transport;
 use crate::engine::outcome::Scorer;
 use crate::engine::outcome::run_outcome::CrashRecord;
@@ -14,6 +15,7 @@ use crate::faults::FaultConfig;
 use crate::latencies::LatencyDistribution;
 use crate::metrics::RunRecord;
 use crate::scenario::{NetworkConfig, Scenario};
+use crate::topologies::Cost;
 use crate::units::numbers::format_bytes;
 use crate::units::time::Span;
 pub(super) use detector::DetectorCost;
@@ -59,7 +61,7 @@ impl RunCost {
         let interval = scenario.heartbeat_timing().interval.seconds()
             * (1.0 + topology.heartbeat_schedule.mean_jitter());
         let (members, nodes) = (f64::from(cluster.members), f64::from(cluster.nodes()));
-        let mut cost = topology.cost;
+        let mut cost = cost_of_member(scenario);
         if cost.table_entries > 0.0 && scenario.duration.seconds() / interval > f64::from(u16::MAX) {
             // The heartbeat counters in tables need 32 bits instead of 16.
             (cost.bytes, cost.payload_bytes) = (2.0 * cost.bytes, 2.0 * cost.payload_bytes);
@@ -167,6 +169,27 @@ impl RunCost {
             )
         })
     }
+}
+
+/// The cost of a member in the simulation. Its tables may only have a sample of the others.
+fn cost_of_member(scenario: &Scenario) -> Cost {
+    let cost = scenario.topology_model().cost;
+    if !scenario.topology_properties().follows_sample {
+        return cost;
+    }
+    let cluster = scenario.cluster();
+    let members = f64::from(cluster.members);
+    let (crashes, others): (Vec<_>, Vec<_>) = scenario.faults.iter().partition(|fault| fault.is_crash());
+    let events = |fault: &&FaultConfig| fault.implementation().expected_events(&cluster, scenario.duration);
+    let followed = crashes.iter().map(events).sum::<f64>() / 2.0
+        + FollowedMembers::expected_sample(
+            members,
+            others.iter().filter(|fault| events(fault) > 1.0).count(),
+        );
+    let share = (followed / members).min(1.0);
+    let [table_entries, bytes, payload_bytes] =
+        [cost.table_entries, cost.bytes, cost.payload_bytes].map(|all| share * all);
+    Cost { table_entries, bytes, payload_bytes, ..cost }
 }
 
 /// The share of time that the fast path saves. Each lost message sends a round through the event queue.

@@ -40,6 +40,9 @@ crate::table! {
         seeds: u32 = default(0),
         /// Which nodes are no longer contacted.
         avoid: ExcludedPartners = default(ExcludedPartners::Nobody),
+        /// Whose heartbeat counters are simulated: those of all nodes, or of those that crash and a sample of the others.
+        follow: Follow = optional::<Follow>().or("`\"all\"` up to 1000 nodes, otherwise `\"sample\"`")
+            => follow.unwrap_or(Follow::default_for(context.members)),
         #[serde(skip)]
         members: u32 => context.members?,
     }
@@ -69,13 +72,28 @@ enum ExcludedPartners {
     Dead,
 }
 
+/// Which members have an entry in the tables of the simulation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Follow {
+    All,
+    Sample,
+}
+
+impl Follow {
+    fn default_for(members: Option<u32>) -> Follow {
+        if members > Some(1000) { Follow::Sample } else { Follow::All }
+    }
+}
+
+impl Keyword for Follow {}
 impl Keyword for ExchangeMode {}
 impl Keyword for ExcludedPartners {}
 
 /// The state of a member.
 #[derive(Debug)]
 pub(crate) struct MemberState {
-    /// The highest known counter of each member. My own is the number of rounds.
+    /// The highest known counter of each followed member. My own is the number of rounds.
     counters: Counters,
     /// The partners of this round, and the members that are never chosen.
     partners: Partners,
@@ -112,6 +130,11 @@ const BYTES_PER_ENTRY: u64 = 8;
 
 /// How many entries are compared at once, so that they stay in the CPU cache.
 const CHUNK: usize = 1024;
+
+/// The entry of this member in the tables, if it is followed.
+fn my_entry(context: &impl Context<Gossip>) -> Option<usize> {
+    context.followed().entry_of(context.me())
+}
 
 impl Gossip {
     fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
@@ -162,13 +185,13 @@ impl Gossip {
         (payload_id, offset): (PayloadId, usize),
         sent: Time,
     ) {
-        let me = context.me().index();
+        let me = my_entry(context);
         let mut newer = [0; CHUNK];
         for first in (0..counters.members()).step_by(CHUNK) {
             let newer = &mut newer[..CHUNK.min(counters.members() - first)];
             counters.merge(&context.payload(payload_id)[offset..], first, newer);
             // After a restart, the others know a higher counter of this member. It continues from there.
-            if let Some(mine) = me.checked_sub(first).and_then(|position| newer.get_mut(position)) {
+            if let Some(mine) = me.and_then(|me| newer.get_mut(me.checked_sub(first)?)) {
                 *mine = 0;
             }
             context.heartbeats_received(first as u32, newer, sent);
@@ -188,6 +211,8 @@ impl Topology for Gossip {
             reacts_to_verdicts: self.avoid == ExcludedPartners::Dead,
             polls_subjects: self.exchange == ExchangeMode::Pull,
             relays_heartbeats: true,
+            follows_sample: self.follow == Follow::Sample,
+            shortest_interval: Some(self.heartbeat_schedule.interval_range().min),
             ..self.heartbeat_schedule.properties()
         }
     }
@@ -234,9 +259,11 @@ impl Topology for Gossip {
         let (me, members) = (context.me(), context.cluster().members);
         context.watch_all();
         self.heartbeat_schedule.start(context, me, RoundTimer);
-        let mut counters = Counters::new(members as usize);
+        let mut counters = Counters::new(context.followed().count(members));
         // After a restart, the counter continues from the clock, so that it is higher than before.
-        counters.set(me.index(), (context.now().nanos() / self.heartbeat_schedule.interval.nanos()) as u32);
+        if let Some(entry) = my_entry(context) {
+            counters.set(entry, (context.now().nanos() / self.heartbeat_schedule.interval.nanos()) as u32);
+        }
         MemberState { counters, partners: Partners::new(me, self.fanout) }
     }
 
@@ -249,7 +276,9 @@ impl Topology for Gossip {
         let me = context.me();
         self.heartbeat_schedule.on_timer(context, me, due_time, RoundTimer);
         let MemberState { counters, partners } = state;
-        counters.set(me.index(), counters.get(me.index()) + 1);
+        if let Some(entry) = my_entry(context) {
+            counters.set(entry, counters.get(entry) + 1);
+        }
         let message = self.first_message(context, counters.words());
         let mut random = context.random_at_this_time(RandomPurpose::PeerChoice, me);
         partners.select(self.fanout, self.members, |bound| random.below(bound));
@@ -277,7 +306,8 @@ impl Topology for Gossip {
         match message {
             Message::Digest(theirs) => digests::reply_to_digest(counters, context, from, theirs),
             Message::DigestReply(_, payload_id) => {
-                Gossip::merge_table(counters, context, (payload_id, self.members as usize), sent);
+                let offset = counters.members();
+                Gossip::merge_table(counters, context, (payload_id, offset), sent);
                 digests::send_wanted_entries(counters, context, from, payload_id);
             }
             Message::Table(payload_id)
@@ -294,12 +324,15 @@ impl Topology for Gossip {
     fn on_verdict(
         &self,
         state: &mut MemberState,
-        _: &mut impl Context<Self>,
+        context: &mut impl Context<Self>,
         subject: NodeId,
         opinion: Opinion,
     ) {
         if self.avoid == ExcludedPartners::Dead {
-            state.partners.set_excluded(subject, opinion == Opinion::Dead);
+            // In a partition, a followed member must also stand for the others on its side.
+            for member in context.followed().group_of(subject).filter(|member| *member != context.me()) {
+                state.partners.set_excluded(member, opinion == Opinion::Dead);
+            }
         }
     }
 }

@@ -12,6 +12,7 @@ mod determinism;
 mod documents;
 mod fast_path;
 mod fault_sampling;
+mod followed_nodes;
 mod golden;
 mod known_answers;
 mod layers;

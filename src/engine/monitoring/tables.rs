@@ -7,11 +7,11 @@
 mod row;
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 
 use row::HistoryRow;
 
 use super::{FailureDetector, HeartbeatTimestamp, IndexPair, NOT_RECOVERING, Recovery, WatchedSubject};
-use crate::engine::cluster::NodeId;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
 use crate::engine::traits::{Detector, HeartbeatArrival, Opinion};
 use crate::units::time::Time;
@@ -19,8 +19,6 @@ use crate::units::time::Time;
 /// The tables of all members, by [`NodeIndex`].
 pub(super) struct HeartbeatTables<M> {
     tables: Vec<HeartbeatTable<M>>,
-    /// The suspected and dead subjects, by observer and subject.
-    untrusted: BTreeMap<(NodeIndex, NodeIndex), (WatchedSubject<M>, Recovery)>,
 }
 
 /// The table of one observer.
@@ -29,7 +27,12 @@ struct HeartbeatTable<M> {
     started: Time,
     /// The pending check. Any other scheduled check is outdated and does nothing.
     next_check: Time,
+    /// The suspected and dead subjects.
     untrusted: Vec<NodeIndex>,
+    /// Their entries in the row.
+    untrusted_entries: Vec<u32>,
+    /// What it knows of them. One tree for all observers would be much slower to search.
+    untrusted_states: BTreeMap<NodeIndex, (WatchedSubject<M>, Recovery)>,
 }
 
 impl<M> HeartbeatTables<M> {
@@ -39,13 +42,17 @@ impl<M> HeartbeatTables<M> {
             started: Time::ZERO,
             next_check: Time::NEVER,
             untrusted: Vec::new(),
+            untrusted_entries: Vec::new(),
+            untrusted_states: BTreeMap::new(),
         };
-        HeartbeatTables { tables: (0..members).map(table).collect(), untrusted: BTreeMap::new() }
+        HeartbeatTables { tables: (0..members).map(table).collect() }
     }
 
     /// Whether a subject is suspected or dead.
     pub(super) fn is_untrusted(&self, pair: IndexPair) -> bool {
-        self.untrusted.contains_key(&(pair.observer, pair.subject))
+        self.tables
+            .get(pair.observer.as_usize())
+            .is_some_and(|table| table.untrusted_states.contains_key(&pair.subject))
     }
 
     /// The state of a suspected or dead subject.
@@ -59,7 +66,10 @@ impl<M> HeartbeatTables<M> {
     }
 
     fn untrusted_entry(&mut self, pair: IndexPair) -> &mut (WatchedSubject<M>, Recovery) {
-        self.untrusted.get_mut(&(pair.observer, pair.subject)).expect("the subject is suspected or dead")
+        self.tables[pair.observer.as_usize()]
+            .untrusted_states
+            .get_mut(&pair.subject)
+            .expect("the subject is suspected or dead")
     }
 
     /// The suspected and dead subjects of an observer.
@@ -78,11 +88,7 @@ impl<M> HeartbeatTables<M> {
     pub(super) fn observer_crashed(&mut self, observer: NodeIndex) {
         if let Some(table) = self.tables.get_mut(observer.as_usize()) {
             table.next_check = Time::NEVER;
-            for subject in &table.untrusted {
-                if let Some((subject, _)) = self.untrusted.get_mut(&(observer, *subject)) {
-                    subject.next_check = Time::NEVER;
-                }
-            }
+            table.untrusted_states.values_mut().for_each(|(subject, _)| subject.next_check = Time::NEVER);
         }
     }
 }
@@ -100,15 +106,18 @@ impl<D: Detector> FailureDetector<D> {
         observer: NodeIndex,
         now: Time,
     ) -> Option<Time> {
-        let me = node_order.node_at(observer).index();
-        let members = self.cluster.members;
+        let (members, followed) = (self.cluster.members, &self.scorer.followed);
+        let entries = (followed.count(members), followed.entry_of(node_order.node_at(observer)));
         let table = self.tables.tables.get_mut(observer.as_usize())?;
-        for subject in table.untrusted.drain(..) {
-            self.tables.untrusted.remove(&(observer, subject));
-        }
+        table.untrusted.clear();
+        table.untrusted_states.clear();
+        table.untrusted_entries.clear();
         // If silence is measured from the send time, a later arrival can have an earlier deadline.
         let in_order = self.policy.timestamp != HeartbeatTimestamp::Sent;
-        table.row = HistoryRow::start(&self.policy.detector, in_order, (members, me), now);
+        table.row = HistoryRow::start(&self.policy.detector, in_order, entries, now);
+        if let Some(count) = self.max_heartbeats {
+            table.row.limit_heartbeats(&self.policy.detector, count);
+        }
         table.started = now;
         if let Some(queues) = &mut self.verdict_queues {
             queues.reset(observer, members - 1);
@@ -117,7 +126,7 @@ impl<D: Detector> FailureDetector<D> {
         self.schedule_earliest_table_check(observer, now)
     }
 
-    /// An observer has received heartbeats from the `marked` members; the first mark belongs to member
+    /// An observer has received heartbeats from the `marked` members; the first mark belongs to the entry
     /// `first`. Returns the time of the next table check if it is earlier than the pending one. Calls
     /// `schedule_check` for suspected and dead subjects that need a check.
     #[inline]
@@ -137,9 +146,12 @@ impl<D: Detector> FailureDetector<D> {
         let adjusted_detector = self.adjustments.adjusted(&self.policy.detector, observer);
         let table = self.tables.tables.get_mut(observer.as_usize())?;
         if adjusted_detector.resets_after_restart() {
+            let followed = &self.scorer.followed;
             table.row.reset_restarted(
                 &adjusted_detector,
-                self.scorer.restarted_nodes(),
+                self.scorer
+                    .restarted_nodes()
+                    .filter_map(|(node, time)| Some((followed.entry_of(node)?, time))),
                 (first as usize, marked),
                 counts_from,
             );
@@ -170,48 +182,41 @@ impl<D: Detector> FailureDetector<D> {
         arrival: HeartbeatArrival,
         mut schedule_check: impl FnMut(IndexPair, Time),
     ) -> bool {
-        let mut any_marked = false;
-        for position in 0..self.tables.tables[observer.as_usize()].untrusted.len() {
+        // The subjects that stay untrusted move to the front, in their order.
+        let (count, mut kept) = (self.tables.tables[observer.as_usize()].untrusted.len(), 0);
+        for position in 0..count {
             let table = &mut self.tables.tables[observer.as_usize()];
-            let subject = table.untrusted[position];
-            let number = node_order.node_at(subject).index();
-            if number
-                .checked_sub(first as usize)
-                .and_then(|mark| marked.get(mark))
-                .is_some_and(|mark| *mark != 0)
-            {
-                any_marked = true;
-                table.row.take(&self.policy.detector, number); // Only the `WatchedSubject` counts for now.
-                let pair = IndexPair { observer, subject };
-                if let Some(time) = self.record_heartbeat(
-                    node_order,
-                    pair,
-                    None,
-                    (arrival.sent, arrival.sent),
-                    arrival.arrived,
-                ) {
+            let (subject, entry) = (table.untrusted[position], table.untrusted_entries[position]);
+            if marked.get(entry.wrapping_sub(first) as usize).is_some_and(|mark| *mark != 0) {
+                table.row.take(&self.policy.detector, entry as usize); // Only the `WatchedSubject` counts for now.
+                let (pair, sent) = (IndexPair { observer, subject }, (arrival.sent, arrival.sent));
+                if let Some(time) = self.record_heartbeat(node_order, pair, None, sent, arrival.arrived) {
                     schedule_check(pair, time);
                 }
+                if self.restore_if_trusted(pair, entry as usize) {
+                    continue;
+                }
             }
+            let table = &mut self.tables.tables[observer.as_usize()];
+            (table.untrusted[kept], table.untrusted_entries[kept]) = (subject, entry);
+            kept += 1;
         }
-        any_marked && self.restore_trusted(node_order, observer)
+        let table = &mut self.tables.tables[observer.as_usize()];
+        table.untrusted.truncate(kept);
+        table.untrusted_entries.truncate(kept);
+        kept < count
     }
 
-    /// Moves subjects that are trusted again back to the row. Returns whether there were any.
-    fn restore_trusted(&mut self, node_order: &NodeOrder, observer: NodeIndex) -> bool {
-        let HeartbeatTables { tables, untrusted } = &mut self.tables;
-        let table = &mut tables[observer.as_usize()];
-        let before = table.untrusted.len();
-        table.untrusted.retain(|index| {
-            let key = (observer, *index);
-            let is_trusted =
-                untrusted.get(&key).is_some_and(|(subject, _)| subject.opinion == Opinion::Trusted);
-            if is_trusted && let Some((subject, _)) = untrusted.remove(&key) {
-                table.row.put_back(node_order.node_at(*index).index(), subject.history);
+    /// Moves a subject back to the row if it is trusted again. Returns whether it is.
+    fn restore_if_trusted(&mut self, pair: IndexPair, entry: usize) -> bool {
+        let table = &mut self.tables.tables[pair.observer.as_usize()];
+        match table.untrusted_states.entry(pair.subject) {
+            Entry::Occupied(found) if found.get().0.opinion == Opinion::Trusted => {
+                table.row.put_back(entry, found.remove().0.history);
+                true
             }
-            !is_trusted
-        });
-        table.untrusted.len() < before
+            _ => false,
+        }
     }
 
     /// Runs a table check that was scheduled for now. Returns the time of the next one. Calls
@@ -238,7 +243,8 @@ impl<D: Detector> FailureDetector<D> {
             return Some(until);
         }
         for number in table.row.overdue(&adjusted_detector, now) {
-            let pair = IndexPair { observer, subject: node_order.index_of(NodeId(number as u32)) };
+            let pair =
+                IndexPair { observer, subject: node_order.index_of(self.scorer.followed.member_at(number)) };
             self.move_to_untrusted(pair, number);
             if let Some(time) = self.suspect(node_order, pair, None, now) {
                 schedule_check(pair, time);
@@ -260,7 +266,8 @@ impl<D: Detector> FailureDetector<D> {
             ..WatchedSubject::with_history(history)
         };
         table.untrusted.push(pair.subject);
-        self.tables.untrusted.insert((pair.observer, pair.subject), (watched, NOT_RECOVERING));
+        table.untrusted_entries.push(number as u32);
+        table.untrusted_states.insert(pair.subject, (watched, NOT_RECOVERING));
     }
 
     /// The speed of an observer's clock has changed. Returns when to check its table, if it has one.

@@ -99,8 +99,15 @@ impl Scorer {
             crash.marked_down(now);
         } else if !self.down[subject.index()] {
             opinions.falsely_down_since = Some(now);
-            self.outcome.false_positives += u64::from(self.counts(subject) && now >= self.count_from);
+            if self.counts(subject) && now >= self.count_from {
+                self.count_false_positive(subject);
+            }
         }
+    }
+
+    fn count_false_positive(&mut self, subject: NodeId) {
+        self.subjects.entry(subject).or_default().false_positives += 1;
+        self.outcome.false_positives += self.followed.weight_of(subject);
     }
 
     fn mark_up(&mut self, subject: NodeId, now: Time) {
@@ -119,14 +126,16 @@ impl Scorer {
     pub(super) fn count_if_stuck_down(&mut self, subject: NodeId, end: Time) {
         let Some(since) = self.falsely_down_since(subject) else { return };
         let is_stuck = self.counted_span(since, end).times(2) > self.counted_span(Time::ZERO, end);
-        self.outcome.stuck_down += u64::from(is_stuck);
+        self.outcome.stuck_down += self.followed.weight_of(subject) * u64::from(is_stuck);
     }
 
     /// The node crashes or the run ends. A false positive from the warm-up counts if it has lasted until now.
     /// Otherwise a node that is always marked down would have none.
     pub(super) fn cut_off_false_downtime(&mut self, subject: NodeId, now: Time) {
         let is_from_warm_up = self.falsely_down_since(subject).is_some_and(|since| since < self.count_from);
-        self.outcome.false_positives += u64::from(is_from_warm_up && now > self.count_from);
+        if is_from_warm_up && now > self.count_from {
+            self.count_false_positive(subject);
+        }
         self.end_false_downtime(subject, now);
     }
 
@@ -136,6 +145,7 @@ impl Scorer {
         else {
             return;
         };
-        self.outcome.false_downtime_nanos += u128::from(self.counted_span(since, now).nanos());
+        let weight = u128::from(self.followed.weight_of(subject));
+        self.outcome.false_downtime_nanos += weight * u128::from(self.counted_span(since, now).nanos());
     }
 }

@@ -259,8 +259,21 @@ pub struct Outcome {
     pub unmonitored_nanos: Option<u128>,
     /// Results about leaders; `None` if nodes do not elect one.
     pub leadership: Option<Leadership>,
+    /// Set if the counts and times of living nodes are estimates from a sample of them.
+    pub sample: Option<SampleOfMembers>,
     /// A hash of all results, including wrong opinions that are not recorded in detail.
     pub digest: Digest,
+}
+
+/// The members that stood for all others in one run.
+#[derive(Clone, Copy, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
+pub struct SampleOfMembers {
+    /// Their number, including all that crashed.
+    pub followed: u32,
+    /// The most members for which one of them stood.
+    pub largest_weight: u32,
+    /// The variance that the choice of members adds to the number of false positives.
+    pub false_positive_variance: f64,
 }
 
 /// Results about the leaders in one run.

@@ -11,7 +11,7 @@ impl Scorer {
     pub(crate) fn suspect(&mut self, pair: Pair, now: Time, evidence: SilenceEvidence) {
         if self.counts(pair.subject) && !self.down[pair.subject.index()] && now >= self.count_from {
             let cause = self.cause(pair.subject, evidence);
-            self.outcome.false_suspicions_by_cause[cause as usize] += 1;
+            self.outcome.false_suspicions_by_cause[cause as usize] += self.followed.weight_of(pair.subject);
         }
     }
 
@@ -35,7 +35,7 @@ impl Scorer {
         times.considered_dead_since = now;
         let trusted_at = times.trusted_at;
         if trusted_at != Time::NEVER && now - trusted_at <= super::FLAP_WITHIN && now >= self.count_from {
-            self.outcome.flaps += 1;
+            self.outcome.flaps += self.followed.weight_of(pair.subject);
         }
         if self.authority == Authority::FirstObserver {
             self.declare_dead(pair, now);
@@ -97,16 +97,18 @@ impl Scorer {
         if is_old && now <= self.count_from {
             return;
         }
+        let weight = self.followed.weight_of(pair.subject);
         let duration = self.counted_span(wrong_opinion.start, now);
-        self.outcome.wrong_opinion_nanos += u128::from(duration.nanos());
-        self.outcome.wrong_opinion_ends += u64::from(is_known);
+        self.outcome.wrong_opinion_nanos += u128::from(weight) * u128::from(duration.nanos());
+        self.outcome.wrong_opinion_ends += weight * u64::from(is_known);
         if is_old {
             return;
         }
-        self.outcome.wrong_opinions_by_cause[wrong_opinion.cause as usize] += 1;
+        self.outcome.wrong_opinions_by_cause[wrong_opinion.cause as usize] += weight;
         if is_known {
-            self.outcome.wrong_opinions_ended += 1;
-            self.outcome.ended_wrong_opinion_nanos += u128::from((now - wrong_opinion.start).nanos());
+            self.outcome.wrong_opinions_ended += weight;
+            self.outcome.ended_wrong_opinion_nanos +=
+                u128::from(weight) * u128::from((now - wrong_opinion.start).nanos());
         }
         wrong_opinion.add_to(&mut self.outcome.digest);
         if self.outcome.wrong_opinions.len() < MAX_WRONG_OPINIONS {

@@ -4,6 +4,7 @@ use super::state::SimulationState;
 use super::{InFlight, PackedTime, ScheduledEvent};
 use crate::engine::cluster::{Cluster, NodeId, Pair};
 use crate::engine::event_log::{Event, OpinionChange};
+use crate::engine::followed::FollowedMembers;
 use crate::engine::monitoring::IndexPair;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::node_state::NodeFlag;
@@ -147,6 +148,10 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         for detector in detectors {
             scheduler.check_deadline(detector.id, indices, detector.watch(node_order, indices, now));
         }
+    }
+
+    fn followed(&self) -> &FollowedMembers {
+        &self.state.detectors[0].scorer.followed
     }
 
     fn watch_all(&mut self) {

@@ -73,6 +73,7 @@ impl RunReport<'_> {
                 "simulated",
                 Some(format!("{} of {duration} {}", counted(self.runs(), "run"), conditions_text(scenario))),
             ),
+            ("followed", self.followed_fact()),
             ("changed", self.changes()),
         ];
         facts.into_iter().filter_map(|(name, text)| Some((name.to_owned(), text?))).collect()
@@ -167,6 +168,19 @@ impl RunReport<'_> {
     }
 
     /// The flaps, if they are due to crashes. Otherwise they only repeat the false positives.
+    /// How many nodes stood for all, if the tables only had a sample.
+    fn followed_fact(&self) -> Option<String> {
+        let followed =
+            self.sum_over_runs(|run| run.outcome.sample.map_or(0.0, |sample| sample.followed.into()));
+        let (nodes, members) = ((followed / self.runs()).round(), self.scenario.cluster().members);
+        (followed > 0.0).then(|| {
+            format!(
+                "{nodes} of {members} nodes per run: all that crash, and a sample that stands for the rest; \
+                 --set topology.follow=all follows all"
+            )
+        })
+    }
+
     fn flaps_fact(&self) -> Option<String> {
         let (flaps, within) = (self.total(Metric::Flaps), short_duration(FLAP_WITHIN.seconds()));
         (flaps > self.total(Metric::WrongOpinions) && self.total(Metric::Elections) == 0.0).then(|| {

@@ -1,7 +1,7 @@
 //! The cost of a detector: the part of a run that is needed again for each further detector of the same traffic.
 
 use super::tables::TableCost;
-use super::{MessageCopies, QUEUE_SLACK, expected_fault_changes};
+use super::{MessageCopies, QUEUE_SLACK, cost_of_member, expected_fault_changes};
 use crate::detectors::SilenceStart;
 use crate::engine::monitoring::{BYTES_PER_QUEUED_VERDICT, BYTES_PER_VERDICT_QUEUE, CheckSchedule};
 use crate::engine::outcome::Scorer;
@@ -29,21 +29,23 @@ impl DetectorCost {
     pub(super) fn of(simulation: &ScenarioRunner<'_>) -> DetectorCost {
         let scenario = simulation.scenario;
         let cluster = scenario.cluster();
-        let topology = scenario.topology_model();
         let (members, nodes) = (f64::from(cluster.members), f64::from(cluster.nodes()));
-        let cost = topology.cost;
+        let cost = cost_of_member(scenario);
         let pairs = members * cost.watches;
         let pair_slots = pairs + members * cost.reserved_watches;
         // Each pair receives at most one heartbeat per interval.
         let heartbeats = scenario.duration.seconds() / scenario.heartbeat_timing().interval.seconds();
-        let table_cost =
-            if cost.tables > 0.0 { TableCost::of(scenario, cost.tables) } else { TableCost::default() };
+        let table_cost = if cost.tables > 0.0 { TableCost::of(scenario, cost) } else { TableCost::default() };
         let checks = members * heartbeats * checks_per_heartbeat(scenario) * cost.watches;
         let deadline_checks = checks + table_cost.wrong_opinions;
         let fault_changes = expected_fault_changes(scenario);
         let footprint = simulation.footprint();
         let kind = &scenario.detector.kind;
-        let history = kind.detector().boxed_bytes() as f64 + kind.implementation().history_bytes(heartbeats);
+        // Only tables tell a detector how many heartbeats there can be.
+        let needs_bytes =
+            cost.table_entries == 0.0 || kind.implementation().needs_history_bytes_for(heartbeats);
+        let history = kind.detector().boxed_bytes() as f64
+            + if needs_bytes { kind.implementation().history_bytes(heartbeats) } else { 0.0 };
         let learned = if kind.implementation().learns() { pairs * heartbeats } else { 0.0 };
         let copies = MessageCopies::of(&scenario.network);
         let pending_checks = if checks > 0.0 { pairs } else { 0.0 };
@@ -54,6 +56,7 @@ impl DetectorCost {
             .iter()
             .any(|fault| !fault.is_crash() && fault.implementation().affects_observers(&cluster));
         let suspected = if affects_observers { members } else { fault_changes.min(members) };
+        let suspected = if cost.table_entries > 0.0 { suspected.min(cost.table_entries) } else { suspected };
         // A wrong opinion lasts for about an interval.
         let opinions = (suspected * observers).max(table_cost.wrong_opinions / heartbeats);
         let protocol_opinion_bytes = if scenario.topology_properties().detects_failures_itself() {

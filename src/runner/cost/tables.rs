@@ -5,6 +5,7 @@
 
 use crate::detectors::SteadyHeartbeats;
 use crate::scenario::Scenario;
+use crate::topologies::Cost;
 use crate::units::time::Span;
 
 /// The cost of one run.
@@ -21,16 +22,18 @@ const SECONDS_PER_WRONG_OPINION: f64 = 5e-6;
 const SECONDS_PER_LEARNED_WRONG_OPINION: f64 = 15e-6;
 /// The time in which a learning detector adds a heartbeat to a history.
 const SECONDS_PER_HEARTBEAT: f64 = 80e-9;
+/// The time for the cache misses of a table among 5000 members.
+const SECONDS_PER_TABLE: f64 = 400e-9;
 /// The largest number of wrong opinions of a pair in an interval.
 const MAX_WRONG_OPINIONS: f64 = 0.6;
 
 impl TableCost {
-    /// Estimates the cost where each member receives this many tables per interval.
-    pub(super) fn of(scenario: &Scenario, tables: f64) -> TableCost {
-        let tables = tables * (1.0 - scenario.steady_heartbeats().loss);
+    pub(super) fn of(scenario: &Scenario, cost: Cost) -> TableCost {
+        let tables = cost.tables * (1.0 - scenario.steady_heartbeats().loss);
         let members = f64::from(scenario.cluster().members);
         let interval = scenario.heartbeat_timing().interval;
-        let pair_intervals = members * members * (scenario.duration.seconds() / interval.seconds());
+        let pair_intervals =
+            members * cost.table_entries * (scenario.duration.seconds() / interval.seconds());
         let detector = scenario.detector.kind.implementation();
         // For the detector, an interval without a new heartbeat counter is like a lost heartbeat.
         let loss = libm::exp(-0.8 * tables);
@@ -43,7 +46,10 @@ impl TableCost {
         let heartbeats = if learns { pair_intervals * tables.sqrt() } else { 0.0 };
         let per_wrong_opinion =
             if learns { SECONDS_PER_LEARNED_WRONG_OPINION } else { SECONDS_PER_WRONG_OPINION };
-        let seconds = wrong_opinions * per_wrong_opinion + heartbeats * SECONDS_PER_HEARTBEAT;
+        let received = members * tables * (scenario.duration.seconds() / interval.seconds());
+        let seconds = wrong_opinions * per_wrong_opinion
+            + heartbeats * SECONDS_PER_HEARTBEAT
+            + received * SECONDS_PER_TABLE * (members / 5000.0).sqrt().min(2.0);
         TableCost { wrong_opinions, seconds }
     }
 }

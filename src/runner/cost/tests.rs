@@ -84,7 +84,12 @@ fn runs_that_need_too_much_are_rejected_with_the_estimate() {
         (&["cluster.nodes=50000000"][..], 1e9, Some("need about 11.3 GB")),
         (&["cluster.nodes=50000000"][..], 1e11, None),
         // Each of 20,000 nodes keeps a table of all nodes.
-        (&["topology.kind=gossip", "cluster.nodes=20000"][..], 1e9, Some("need about 1.9 GB")),
+        (
+            &["topology={kind='gossip',follow='all'}", "cluster.nodes=20000"][..],
+            1e9,
+            Some("need about 1.9 GB"),
+        ),
+        (&["topology.kind=gossip", "cluster.nodes=20000"][..], 1e8, None),
         // With a latency of one hour, each node has 3600 messages in flight.
         (
             &["network.latency={kind=\"constant\",value=\"1h\"}", "duration=2h", "cluster.nodes=10000"][..],

@@ -6,8 +6,9 @@
 use std::cmp::Ordering;
 
 use super::counters::{Counters, counter_in};
-use super::{Gossip, Message};
+use super::{Gossip, Message, my_entry};
 use crate::engine::cluster::NodeId;
+use crate::engine::followed::FollowedMembers;
 use crate::engine::traits::{Context, PayloadId};
 
 /// What a reply says about an entry.
@@ -39,16 +40,18 @@ pub(super) fn reply_to_digest(
     from: NodeId,
     theirs: PayloadId,
 ) {
-    let (me, members, theirs) = (context.me().index(), counters.members(), context.payload(theirs));
+    let (me, members, theirs) = (my_entry(context), counters.members(), context.payload(theirs));
     // After a restart, the others know a higher counter of this member. It continues from there.
-    counters.set(me, counters.get(me).max(counter_in(theirs, members, me)));
+    if let Some(me) = me {
+        counters.set(me, counters.get(me).max(counter_in(theirs, members, me)));
+    }
     let mark = |member| match counters.get(member).cmp(&counter_in(theirs, members, member)) {
         Ordering::Less => WANTED,
         Ordering::Equal => SAME,
         Ordering::Greater => INCLUDED,
     };
     let marks: Vec<u16> = (0..members).map(mark).collect();
-    let entries = marks.iter().filter(|mark| **mark != SAME).count();
+    let entries = count_marks(context.followed(), &marks, |mark| mark != SAME);
     let newer = marked_entries(counters, &marks, INCLUDED);
     let payload_id = context.store_payload(&[marks, newer].concat());
     context.send(from, Message::DigestReply(EntryCount::new(entries), payload_id));
@@ -62,11 +65,22 @@ pub(super) fn send_wanted_entries(
     reply: PayloadId,
 ) {
     let marks = &context.payload(reply)[..counters.members()];
-    let wanted = marks.iter().filter(|mark| **mark == WANTED).count();
+    // The other member lacks the latest counter of this one, even if that is not in a sample.
+    let own = usize::from(my_entry(context).is_none());
+    let wanted = count_marks(context.followed(), marks, |mark| mark == WANTED).max(own);
     if wanted > 0 {
         let payload_id = context.store_payload(&marked_entries(counters, marks, WANTED));
         context.send(to, Message::Delta(EntryCount::new(wanted), payload_id));
     }
+}
+
+/// How many entries of a full table have such a mark.
+fn count_marks(followed: &FollowedMembers, marks: &[u16], counts: impl Fn(u16) -> bool) -> usize {
+    if !followed.is_sample() {
+        return marks.iter().filter(|mark| counts(**mark)).count();
+    }
+    let weight = |(entry, mark): (usize, &u16)| usize::from(counts(*mark)) * followed.weight_at(entry) as usize;
+    marks.iter().enumerate().map(weight).sum()
 }
 
 /// A table with only the entries that have the mark `selected`.

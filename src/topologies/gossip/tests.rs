@@ -14,6 +14,7 @@ fn config(exchange: ExchangeMode) -> Gossip {
         exchange,
         seeds: 0,
         avoid: ExcludedPartners::Nobody,
+        follow: Follow::All,
         members: 4,
     }
 }

@@ -2,11 +2,10 @@
 
 use std::collections::VecDeque;
 
-use crate::engine::cluster::NodeId;
 use crate::engine::traits::{Detector, HeartbeatArrival};
 use crate::units::time::Time;
 
-/// The histories of all subjects of one observer, by the id of the subject.
+/// The histories of all subjects of one observer, by their entry in the table.
 ///
 /// If a deadline depends only on the last heartbeat, the row stores the number of the last arrival in 2 bytes
 /// instead of a history. Memory bandwidth limits the speed for tables of 10,000
@@ -32,7 +31,7 @@ const NO_ARRIVAL: u16 = 0;
 /// The subject is suspected or dead, or is the observer itself.
 const NOT_IN_ROW: u16 = u16::MAX;
 /// Each subject can refer to another arrival. With more members, too few numbers would be left for new arrivals.
-const MAX_MEMBERS_FOR_LOG: u32 = 60_000;
+const MAX_MEMBERS_FOR_LOG: usize = 60_000;
 
 impl<M> HistoryRow<M> {
     /// Bytes for each subject.
@@ -44,35 +43,40 @@ impl<M> HistoryRow<M> {
     pub(super) fn start<D: Detector<History = M>>(
         detector: &D,
         in_order: bool,
-        (members, me): (u32, usize),
+        (members, me): (usize, Option<usize>),
         now: Time,
     ) -> HistoryRow<M> {
         let mut row = if in_order && detector.has_fixed_timeout() && members <= MAX_MEMBERS_FOR_LOG {
-            let last = vec![NO_ARRIVAL; members as usize];
+            let last = vec![NO_ARRIVAL; members];
             HistoryRow::Arrivals(ArrivalLog { last, log: VecDeque::new(), first: 1, started: now })
         } else {
             HistoryRow::Histories((0..members).map(|_| detector.start(now)).collect())
         };
-        row.take(detector, me);
+        if let Some(me) = me {
+            row.take(detector, me);
+        }
         row
+    }
+
+    /// No subject will have more heartbeats than this.
+    pub(super) fn limit_heartbeats<D: Detector<History = M>>(&mut self, detector: &D, count: u64) {
+        let HistoryRow::Histories(histories) = self else { return };
+        histories.iter_mut().for_each(|history| detector.limit_heartbeats(history, count));
     }
 
     /// Resets the histories of marked subjects that have restarted since their last heartbeat.
     pub(super) fn reset_restarted<D: Detector<History = M>>(
         &mut self,
         detector: &D,
-        restarted: impl Iterator<Item = (NodeId, Time)>,
+        restarted: impl Iterator<Item = (usize, Time)>,
         (first, marked): (usize, &[u16]),
         now: Time,
     ) {
         let HistoryRow::Histories(histories) = self else { return };
-        for (node, last_started) in restarted {
-            let is_marked = node
-                .index()
-                .checked_sub(first)
-                .and_then(|slot| marked.get(slot))
-                .is_some_and(|mark| *mark != 0);
-            let history = &mut histories[node.index()];
+        for (entry, last_started) in restarted {
+            let is_marked =
+                entry.checked_sub(first).and_then(|slot| marked.get(slot)).is_some_and(|mark| *mark != 0);
+            let history = &mut histories[entry];
             if is_marked && detector.silent_since(history) < last_started {
                 *history = detector.start(now);
             }

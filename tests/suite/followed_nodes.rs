@@ -1,0 +1,118 @@
+//! Gossip that follows a sample of the nodes gives the results of the full simulation.
+
+use serde_json::Value;
+
+use crate::program::{hbsim, hbsim_ok};
+
+/// 20 crashes, pauses of which a few are longer than the timeout, and a partition.
+const LARGE: &str = "benches/large.toml --set detector.timeout=10s";
+const WITHOUT_PARTITION: &str = "--set faults.2.for=1ms";
+const CASSANDRA_FAULTS: &str = "cassandra --set duration=10m --set faults=[\
+    {kind='crash',nodes='random:20',at={between=['6m','9m']}},\
+    {kind='pause',nodes='each',mtbf='10m',for={kind='log-normal',median='1s',p99='20s'}},\
+    {kind='partition',isolate='random:10%',at='7m',for='30s'}]";
+
+fn simulate(scenario: &str, follow: &str) -> Value {
+    let command = format!("run {scenario} --replications 1 --set topology.follow={follow} --format json");
+    let rows: Value =
+        serde_json::from_str(&hbsim_ok(&command.split(' ').collect::<Vec<_>>()).stdout).expect("JSON");
+    rows[0].clone()
+}
+
+fn number(row: &Value, column: &str) -> f64 {
+    row[column].as_f64().expect(column)
+}
+
+fn contains_false_positives(sampled: &Value, full: &Value) -> bool {
+    let interval = number(sampled, "false_positives_low")..=number(sampled, "false_positives_high");
+    interval.contains(&number(full, "false_positives"))
+}
+
+const DETECTION: [&str; 4] =
+    ["detection_s_mean", "detection_s_p99", "detection_majority_s_mean", "detection_all_s_mean"];
+
+#[test]
+fn detection_times_and_messages_are_exact_where_opinions_do_not_change_the_partners() {
+    for change in [
+        "topology.exchange=push",
+        "topology.exchange=pull",
+        "topology.exchange=digests",
+        "detector={kind='phi'}",
+    ] {
+        let scenario = format!("{LARGE} --nodes 150 --set {change} --set faults.0.for=40s");
+        let [sampled, full] = ["sample", "all"].map(|follow| simulate(&scenario, follow));
+        for column in DETECTION.into_iter().chain(["crashes", "undetected"]) {
+            assert_eq!(sampled[column], full[column], "{column} with {change}");
+        }
+        for (column, tolerance) in [("messages_per_s", 0.001), ("bytes_per_s", 0.02), ("wrong_opinions", 0.2)]
+        {
+            let ratio = number(&sampled, column) / number(&full, column);
+            assert!((ratio - 1.0).abs() < tolerance, "{column} with {change}: {ratio}");
+        }
+        assert!(contains_false_positives(&sampled, &full), "{change}");
+    }
+}
+
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn with_500_nodes_nine_of_ten_intervals_contain_the_false_positives_of_the_full_simulation() {
+    const SEEDS: u32 = 20;
+    let scenarios = [
+        (format!("{LARGE} {WITHOUT_PARTITION}"), 0.0),
+        (LARGE.to_owned(), 0.0),
+        (CASSANDRA_FAULTS.to_owned(), 0.02),
+    ];
+    for (scenario, tolerance) in scenarios {
+        let both = |seed| {
+            ["sample", "all"].map(|follow| simulate(&format!("{scenario} --nodes 500 --seed {seed}"), follow))
+        };
+        let runs: Vec<[Value; 2]> = (1..=SEEDS).map(both).collect();
+        let ratio = |column: &str| {
+            let [sampled, full] =
+                [0, 1].map(|kind| runs.iter().map(|run| number(&run[kind], column)).sum::<f64>());
+            sampled / full
+        };
+        let contained = runs.iter().filter(|[sampled, full]| contains_false_positives(sampled, full)).count();
+        let ratios = (DETECTION.map(ratio), ["false_positives", "wrong_opinions"].map(ratio));
+        let result = format!("{scenario}: {contained} of {SEEDS} contain it; ratios {ratios:.4?}");
+        #[expect(clippy::print_stdout, reason = "the figures for docs/performance.md")]
+        {
+            println!("{result}");
+        }
+        assert!(ratios.0.iter().all(|ratio| (ratio - 1.0).abs() <= tolerance), "{result}");
+        assert!(10 * contained as u32 >= 9 * SEEDS, "{result}");
+    }
+}
+
+#[test]
+fn only_large_clusters_are_sampled_and_the_output_says_so() {
+    let small =
+        "--set duration=20s --set faults=[{kind='crash',nodes='n7',at='1s'}] --set detector.timeout=10s";
+    for (command, expected) in [
+        ("run --nodes 1001", Some("of 1001 nodes per run")),
+        ("run --nodes 1000", None),
+        ("run --nodes 1001 --set topology.follow=all", None),
+    ] {
+        let text =
+            hbsim_ok(&format!("{command} benches/large.toml {small}").split(' ').collect::<Vec<_>>()).stdout;
+        let line = text.lines().find(|line| line.starts_with("followed"));
+        assert_eq!(
+            line.map(|line| expected.is_some_and(|part| line.contains(part))),
+            expected.map(|_| true),
+            "{text}"
+        );
+    }
+    for command in ["why --crash 1", "trace --from 10s --max-events 100000"] {
+        let text = hbsim_ok(
+            &format!("{command} benches/large.toml --nodes 1001 {small}").split(' ').collect::<Vec<_>>(),
+        )
+        .stdout;
+        assert!(text.contains("n7") && text.contains("dead"), "{command}");
+    }
+}
+
+#[test]
+fn a_limit_for_verdicts_needs_all_nodes() {
+    let output = hbsim(&["check", "benches/large.toml", "--set", "verdict.limit={rate='6/m'}"]);
+    assert!(output.code == Some(2) && output.stderr.contains("add follow = \"all\""), "{}", output.stderr);
+}
