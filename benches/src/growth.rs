@@ -1,138 +1,80 @@
-//! Growth: the cost of a message in hbsim in clusters of N, 2 N and 4 N nodes, for every topology.
+//! Growth: the processor time of `large.toml` against the number of nodes, for every topology.
 
-mod scenarios;
+use std::path::Path;
+use std::process::Command;
 
-use std::env;
-use std::fs;
-use std::path::{Path, PathBuf};
-use std::process::{self, Command};
-
-use serde::Deserialize;
-
-use crate::measure::{measured, median};
-use crate::programs::build_hbsim;
+use crate::measure::{Measured, measured};
+use crate::programs::{build_hbsim, folder};
 use crate::{Effort, Failure};
-use scenarios::{SCENARIOS, Scenario};
 
-const SIZE_FACTORS: [u32; 3] = [1, 2, 4];
+const SIZES: [u32; 7] = [100, 300, 1_000, 3_000, 10_000, 30_000, 100_000];
+const QUICK_SIZES: usize = 2;
+/// A size is left out if it would probably take longer than this.
+const MAX_SECONDS: f64 = 300.0;
 
-/// The cost and the size of a run.
-struct Run {
-    user_s: f64,
-    messages: f64,
-    /// `None` if this version of hbsim does not report it.
-    events: Option<f64>,
-}
+/// The name in the table, and the changes to the scenario.
+const TOPOLOGIES: [(&str, &[&str]); 9] = [
+    ("centralized", &["topology.kind=centralized"]),
+    ("pull", &["topology.kind=pull"]),
+    ("pairs", &["topology.kind=pairs"]),
+    ("peers", &["topology={kind='peers',observers=5}"]),
+    ("hierarchical", &["topology.kind=hierarchical", "cluster={regions={a=1,b=1,c=1,d=1,e=1}}"]),
+    ("leader", &["topology={kind='leader',interval='1s',election_timeout=['10s','20s']}"]),
+    ("swim", &["topology.kind=swim"]),
+    ("gossip", &[]),
+    ("gossip, all followed", &["topology.follow=all"]),
+];
+
+/// Gossip as users run it.
+const LARGE_RUNS: [&str; 6] = [
+    "large.toml --nodes 1250",
+    "large.toml",
+    "large.toml --nodes 20000",
+    "large.toml --set detector.timeout=3s",
+    "large.toml --set detector.timeout=3s --nodes 1000",
+    "cassandra --nodes 3000",
+];
 
 pub fn compare(effort: Effort) -> Result<(), Failure> {
     let hbsim = build_hbsim()?;
-    let folder = Folder::new()?;
-    println!("## Growth: the cost of a message in larger clusters\n");
-    println!(
-        "| topology | nodes | seconds | messages | events | ns per message | ns per event | relative to N |"
-    );
-    println!("|---|---|---|---|---|---|---|---|");
-    let mut failures = Vec::new();
-    for scenario in &SCENARIOS {
-        if let Some(why) = rejection_reason(&hbsim, scenario, &folder)? {
-            println!("| {} | – | – | – | – | – | – | {why} |", scenario.topology);
-        } else if let Err(failure) = print_rows(&hbsim, scenario, effort, &folder) {
-            println!("| {} | – | – | – | – | – | – | FAILED |", scenario.topology);
-            failures.push(format!("{}: {failure}", scenario.topology));
+    let sizes = if effort.quick { &SIZES[..QUICK_SIZES] } else { &SIZES };
+    println!("## Growth: seconds of processor time\n");
+    println!("| nodes |{}", sizes.iter().map(|nodes| format!(" {nodes} |")).collect::<String>());
+    println!("|---|{}", "---:|".repeat(sizes.len()));
+    for (name, changes) in TOPOLOGIES {
+        let mut times: Vec<f64> = Vec::new();
+        for nodes in sizes {
+            if matches!(times[..], [.., before, last] if last > 1.0 && last * last / before > MAX_SECONDS) {
+                break;
+            }
+            times.push(run_topology(&hbsim, name, changes, *nodes)?.user_s);
         }
+        let cell = |position| times.get(position).map_or(" – |".to_owned(), |time| format!(" {time:.2} |"));
+        println!("| {name} |{}", (0..sizes.len()).map(cell).collect::<String>());
     }
-    if failures.is_empty() { Ok(()) } else { Err(failures.join("; ").into()) }
-}
-
-/// Why hbsim rejects a scenario, for example because it does not know the topology.
-fn rejection_reason(hbsim: &Path, scenario: &Scenario, folder: &Folder) -> Result<Option<String>, Failure> {
-    let file = folder.write_scenario(scenario, scenario.nodes)?;
-    let output = Command::new(hbsim).arg("check").arg(file).output()?;
-    if output.status.success() {
-        return Ok(None);
-    }
-    let diagnostic = String::from_utf8_lossy(&output.stderr);
-    // The file is temporary, so show only the message and not its location.
-    let first = diagnostic.lines().next().unwrap_or_default();
-    Ok(Some(first.split(": ").last().unwrap_or(first).replace('|', "\\|")))
-}
-
-fn print_rows(hbsim: &Path, scenario: &Scenario, effort: Effort, folder: &Folder) -> Result<(), Failure> {
-    let mut runs: Vec<Vec<Run>> = SIZE_FACTORS.iter().map(|_| Vec::new()).collect();
-    for _ in 0..effort.rounds() {
-        for (times, runs) in SIZE_FACTORS.iter().zip(&mut runs) {
-            runs.push(run(hbsim, scenario, scenario.nodes * times, folder)?);
+    if !effort.quick {
+        println!("\n| hbsim run | seconds | MB |\n|---|---:|---:|");
+        for arguments in LARGE_RUNS {
+            let Measured { user_s, peak_bytes, .. } = run(&hbsim, &arguments.split(' ').collect::<Vec<_>>())?;
+            println!("| `{arguments}` | {user_s:.1} | {} |", peak_bytes / 1_000_000);
         }
-    }
-    let mut at_first = None;
-    for (times, runs) in SIZE_FACTORS.iter().zip(&runs) {
-        let Some(Run { messages, events, .. }) = runs.first() else { continue };
-        let user_s = median(runs.iter().map(|run| run.user_s).collect());
-        let ns_per_message = user_s * 1e9 / messages;
-        let per_event = events.map_or("–".into(), |events| format!("{:.1}", user_s * 1e9 / events));
-        println!(
-            "| {} | {} | {user_s:.2} | {messages} | {} | {ns_per_message:.1} | {per_event} | {:.2} |",
-            scenario.topology,
-            scenario.nodes * times,
-            events.map_or("–".into(), |events| events.to_string()),
-            ns_per_message / *at_first.get_or_insert(ns_per_message),
-        );
     }
     Ok(())
 }
 
-fn run(hbsim: &Path, scenario: &Scenario, nodes: u32, folder: &Folder) -> Result<Run, Failure> {
-    #[derive(Deserialize)]
-    struct Row {
-        messages_sent: f64,
-    }
-
-    let file = folder.write_scenario(scenario, nodes)?;
-    let results = folder.results();
-    let mut command = Command::new(hbsim);
-    command.arg("run").arg(file).arg("--out").arg(&results);
-    command.args(["--threads", "1", "--format", "json", "--quiet"]);
-    let measured = measured(&command)?;
-    let rows: Vec<Row> = serde_json::from_str(&measured.output)?;
-    let events = fs::read_to_string(results.join("manifest.toml")).ok().as_deref().and_then(events);
-    fs::remove_dir_all(&results)?;
-    let messages = rows.first().ok_or("hbsim has printed no row")?.messages_sent;
-    eprintln!("{} with {nodes} nodes: {:.2} s", scenario.topology, measured.user_s);
-    Ok(Run { user_s: measured.user_s, messages, events })
+fn run_topology(hbsim: &Path, name: &str, changes: &[&str], nodes: u32) -> Result<Measured, Failure> {
+    let file = std::env::temp_dir().join("hbsim-bench-growth.toml");
+    let text = std::fs::read_to_string(folder().join("large.toml"))?;
+    // SWIM has its own failure detector.
+    let lines = text.lines().filter(|line| name != "swim" || !line.starts_with("detector"));
+    std::fs::write(&file, lines.collect::<Vec<_>>().join("\n"))?;
+    let (path, nodes) = (file.to_string_lossy(), nodes.to_string());
+    let mut arguments = vec![&*path, "--nodes", &nodes];
+    arguments.extend(changes.iter().flat_map(|change| ["--set", change]));
+    run(hbsim, &arguments)
 }
 
-/// Reads the number of events from the manifest of a result.
-fn events(manifest: &str) -> Option<f64> {
-    manifest.lines().find_map(|line| line.strip_prefix("events = "))?.trim().parse().ok()
-}
-
-/// A temporary folder for scenarios and results, deleted at the end.
-struct Folder {
-    path: PathBuf,
-}
-
-impl Folder {
-    fn new() -> Result<Self, Failure> {
-        let path = env::temp_dir().join(format!("hbsim-bench-growth-{}", process::id()));
-        fs::create_dir_all(&path)?;
-        Ok(Self { path })
-    }
-
-    /// Writes a scenario with this number of nodes.
-    fn write_scenario(&self, scenario: &Scenario, nodes: u32) -> Result<PathBuf, Failure> {
-        let file = self.path.join(format!("{}.toml", scenario.topology));
-        fs::write(&file, scenario.text(nodes))?;
-        Ok(file)
-    }
-
-    fn results(&self) -> PathBuf {
-        self.path.join("results")
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        // The system cleans up its temporary folder if this fails.
-        let _ = fs::remove_dir_all(&self.path);
-    }
+fn run(hbsim: &Path, arguments: &[&str]) -> Result<Measured, Failure> {
+    let options = ["--replications", "1", "--threads", "1", "--format", "json", "--quiet"];
+    measured(Command::new(hbsim).current_dir(folder()).arg("run").args(arguments).args(options))
 }

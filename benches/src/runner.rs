@@ -1,13 +1,12 @@
 //! Compares the speed of hbsim with other simulators and prints the results as Markdown.
 //!
-//! Usage: `hbsim-bench [w1|w2|w3|w4|all|growth|presets] [--quick]`. The program starts itself with further commands, each in its
-//! own process: `measure COMMAND…`, `w1-… NODES SECONDS` (also for W2 and W3) and `w4-… PENDING HOLDS`.
+//! Usage: `hbsim-bench [w1|w2|w3|all|growth|presets] [--quick]`. The program starts itself with further commands, each in its
+//! own process: `measure COMMAND…` and `w1-… NODES SECONDS` (also for W2 and W3).
 
 mod comparison;
 mod engines;
 mod gossip;
 mod growth;
-mod hold;
 mod measure;
 mod plan;
 mod presets;
@@ -15,20 +14,6 @@ mod programs;
 mod push;
 mod random;
 mod swim;
-
-/// The event queue of hbsim, for W4. A dependency on hbsim would compile all of it a second time.
-#[path = "../../src/engine"]
-#[allow(dead_code)]
-mod engine {
-    pub mod event_queue;
-    pub mod rng;
-}
-
-#[path = "../../src/units"]
-#[allow(dead_code)]
-mod units {
-    pub mod time;
-}
 
 use std::env;
 use std::error::Error;
@@ -40,7 +25,7 @@ use comparison::Workload;
 
 pub type Failure = Box<dyn Error>;
 
-const USAGE: &str = "usage: hbsim-bench [w1|w2|w3|w4|all|growth|presets] [--quick]";
+const USAGE: &str = "usage: hbsim-bench [w1|w2|w3|all|growth|presets] [--quick]";
 
 /// The workloads for whole programs.
 const WORKLOADS: [(&str, &Workload); 3] = [("w1", &push::PUSH), ("w2", &gossip::GOSSIP), ("w3", &swim::SWIM)];
@@ -79,11 +64,6 @@ fn run(arguments: &[String]) -> Result<(), Failure> {
             let [nodes, seconds] = rest else { return Err(USAGE.into()) };
             return comparison::run_peer(peer, nodes.parse()?, seconds.parse()?);
         }
-        if let Some((name, run)) = hold::QUEUES.iter().find(|(name, _)| name == verb) {
-            let [pending, holds] = rest else { return Err(USAGE.into()) };
-            hold::run_queue(name, *run, pending.parse()?, holds.parse()?);
-            return Ok(());
-        }
     }
 
     let (flags, workloads): (Vec<&str>, Vec<&str>) =
@@ -95,7 +75,6 @@ fn run(arguments: &[String]) -> Result<(), Failure> {
     };
     match workloads[..] {
         [] | ["all"] => compare_all(effort),
-        ["w4"] => hold::compare(effort),
         ["growth"] => growth::compare(effort),
         ["presets"] => presets::compare(effort),
         [asked] => match WORKLOADS.iter().find(|(name, _)| *name == asked) {
@@ -114,9 +93,6 @@ fn compare_all(effort: Effort) -> Result<(), Failure> {
             failures.push(format!("{name}: {failure}"));
         }
         println!();
-    }
-    if let Err(failure) = hold::compare(effort) {
-        failures.push(format!("w4: {failure}"));
     }
     if failures.is_empty() { Ok(()) } else { Err(failures.join("\n").into()) }
 }
