@@ -17,7 +17,7 @@ pub use comparison::IntervalMethod;
 pub(crate) use comparison::{
     MetricDifference, NoIntervalReason, RunContributions, ScenarioMetrics, metric_differences,
 };
-use followed::with_sampled_members;
+use followed::with_unfollowed_members;
 pub(crate) use formula::{CrashDuration, CrashDurations, DetectedBy, MetricFormula, Statistic};
 pub use long_term::LongTermRate;
 pub(crate) use long_term::{RateCause, Survival};
@@ -38,7 +38,7 @@ impl Estimates {
         let samples = CrashDurations::of(records);
         let estimate = |metric: &Metric| {
             let counted = || {
-                Some(with_sampled_members(metric.formula().estimate(records, &samples)?, *metric, records))
+                Some(with_unfollowed_members(metric.formula().estimate(records, &samples)?, *metric, records))
             };
             metric.applies_to(records).then(|| metric.sampled(records).or_else(counted)).flatten()
         };

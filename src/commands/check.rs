@@ -44,6 +44,9 @@ pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEsti
         ),
         ("estimated time", rough_duration(seconds)),
     ];
+    if scenario.topology_properties().follows_sample {
+        lines.push(("followed nodes", "all that crash, and a sample of the others".to_owned()));
+    }
     if let Some(text) = predicted_detection(&scenario) {
         lines.push(("predicted detection", text));
     }

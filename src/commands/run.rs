@@ -85,8 +85,12 @@ impl RunJob {
         let planned = self.scenario.replications.into();
         let mut remarks = Vec::from_iter(execution.count_finished(records.len() as u64, planned, "runs")?);
         if left_out > 0 {
+            let why = match self.scenario.topology_properties().follows_sample {
+                true => "; it only lists those about followed nodes",
+                false => "",
+            };
             remarks.push(Remark::new(format!(
-                "note: {left_out} wrong opinions were counted but are not listed in wrong_opinions.csv"
+                "note: {left_out} wrong opinions were counted but are not listed in wrong_opinions.csv{why}"
             )));
         }
         Ok((records, remarks))

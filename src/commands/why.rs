@@ -1,7 +1,7 @@
 //! `why`: explains one wrong opinion, or how one crash was detected.
 
 use super::{ScenarioInput, Session};
-use crate::engine::outcome::run_outcome::{MAX_WRONG_OPINIONS, Outcome};
+use crate::engine::outcome::run_outcome::Outcome;
 use crate::error::Error;
 use crate::output::{Clock, Incident, IncidentKind};
 use crate::report::Report;
@@ -84,8 +84,9 @@ impl Subject {
         };
         let crash = |number: usize| Some((number, IncidentKind::Crash(crashes.get(number.checked_sub(1)?)?)));
         match self {
-            Subject::WrongOpinion(number) => wrong_opinion(number)
-                .ok_or_else(|| no_such_wrong_opinion(outcome.wrong_opinions_total(), number, run)),
+            Subject::WrongOpinion(number) => {
+                wrong_opinion(number).ok_or_else(|| no_such_wrong_opinion(outcome, number, run))
+            }
             Subject::Crash(number) => {
                 crash(number).ok_or_else(|| no_such_incident(crashes.len() as u64, "crash", number, run))
             }
@@ -97,13 +98,13 @@ impl Subject {
     }
 }
 
-fn no_such_wrong_opinion(total: u64, requested: usize, run: u32) -> Error {
-    if total <= MAX_WRONG_OPINIONS as u64 {
+fn no_such_wrong_opinion(outcome: &Outcome, requested: usize, run: u32) -> Error {
+    let (total, listed) = (outcome.wrong_opinions_total(), outcome.wrong_opinions.len());
+    if total == listed as u64 {
         return no_such_incident(total, "wrong opinion", requested, run);
     }
-    let reason = format!(
-        "run {run} has {total} wrong opinions, but only the first {MAX_WRONG_OPINIONS} can be explained"
-    );
+    let reason =
+        format!("run {run} has {total} wrong opinions, but only the first {listed} can be explained");
     Error::invalid(reason).with_help("use one of those; the others usually have the same causes")
 }
 

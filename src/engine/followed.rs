@@ -14,7 +14,7 @@ use super::rng::{RandomPurpose, RandomStreams};
 use super::traits::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget};
 use crate::units::time::{Span, Time};
 
-/// A group has at most this share of all members, and of the members that are cut off in the same way.
+/// A group has at most this share of all members, and of the members that are cut off or disturbed in the same way.
 const GROUPS_OF_ALL: usize = 32;
 const GROUPS_OF_STRATUM: usize = 8;
 /// Where faults differ, a group is at most a third as large as all groups with longer faults together.
@@ -35,6 +35,8 @@ struct Exposure {
     crashes: bool,
     /// Its longest partition, and its side in it.
     cut_off: (Span, usize),
+    /// Its longest pause. A mild fault that lasts much longer must not hide it.
+    paused: Span,
     /// Its longest other fault.
     disturbed: Span,
 }
@@ -62,15 +64,19 @@ impl FollowedMembers {
         let mut groups = Vec::new();
         for (member, exposure) in (0..members).map(NodeId).zip(&exposures) {
             let (length, side) = exposure.cut_off;
+            let is_disturbed = exposure.disturbed > Span::ZERO;
             if exposure.crashes {
                 groups.push(vec![member]);
             } else {
-                strata.entry((Reverse(length.nanos().checked_ilog2()), side)).or_default().push(member);
+                strata
+                    .entry((Reverse(length.nanos().checked_ilog2()), side, is_disturbed))
+                    .or_default()
+                    .push(member);
             }
         }
         let severity = |member: &NodeId| {
             let exposure = exposures[member.index()];
-            (exposure.cut_off.0, exposure.disturbed)
+            (exposure.paused, exposure.cut_off.0, exposure.disturbed)
         };
         let mut random = streams.of(RandomPurpose::FollowedMembers).at(0, 0);
         for mut stratum in strata.into_values() {
@@ -154,6 +160,7 @@ fn exposures(members: u32, faults: &[(Time, FaultEvent)], end: Time) -> Vec<Expo
             match effect {
                 FaultEffect::Crash { .. } => exposure.crashes = true,
                 FaultEffect::Partition(_) => exposure.cut_off = exposure.cut_off.max((length, side)),
+                FaultEffect::Pause(_) => exposure.paused = exposure.paused.max(length),
                 _ => exposure.disturbed = exposure.disturbed.max(length),
             }
         }
@@ -181,13 +188,16 @@ mod tests {
 
     const MEMBERS: u32 = 5000;
 
-    /// Member 7 crashes, members from 4500 are cut off, and member `n` pauses for `n % 4000` milliseconds.
+    /// Member 7 crashes, members from 4500 are cut off, and member `n` pauses for `n % 4000` milliseconds. All clocks drift.
     fn sample(run: u64) -> FollowedMembers {
         let crash = (7, FaultEffect::Crash { refuses_connections: false }, 1);
         let outages = (4500..MEMBERS).map(|member| (member, FaultEffect::outage(), 30_000));
         let pauses = (0..MEMBERS).map(|member| (member, FaultEffect::pause(), member % 4000));
+        let drifts = (0..MEMBERS).map(|member| (member, FaultEffect::ClockDrift { ppm: 1.0 }, 60_000));
         let mut faults = Vec::new();
-        for (fault_id, (member, effect, millis)) in (0..).zip(outages.chain(pauses).chain([crash])) {
+        for (fault_id, (member, effect, millis)) in
+            (0..).zip(outages.chain(pauses).chain(drifts).chain([crash]))
+        {
             let target = FaultTarget::Node(NodeId(member));
             faults.push((Time::ZERO, FaultEvent::Begin { fault_id, target, effect }));
             faults.push((Time::ZERO + Span::from_millis(millis.into()), FaultEvent::End { fault_id }));

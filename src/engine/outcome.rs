@@ -68,6 +68,8 @@ struct SubjectOpinions {
     falsely_down_since: Option<Time>,
     /// How often that has happened.
     false_positives: u64,
+    /// How many wrong opinions about it have been counted.
+    wrong_opinion_count: u64,
     /// Present wrong opinions, by observer.
     wrong_opinions: BTreeMap<NodeId, WrongOpinion>,
     /// Observers that started to watch the subject when it was already down, and when they did.
@@ -289,17 +291,20 @@ impl Scorer {
     /// Wolter, "Introduction to Variance Estimation", on systematic samples).
     fn sample_of_members(&self) -> SampleOfMembers {
         let (followed, entries) = (&self.followed, self.followed.count(self.counted_nodes));
-        let count =
-            |entry| self.subjects.get(&followed.member_at(entry)).map_or(0, |one| one.false_positives);
-        let variance = |entry: usize| {
-            let (weight, difference) =
-                (followed.weight_at(entry) as f64, count(entry).abs_diff(count(entry - 1)) as f64);
-            weight * (weight - 1.0) * difference * difference / 2.0
+        let variance = |of_subject: fn(&SubjectOpinions) -> u64| {
+            let count = |entry| self.subjects.get(&followed.member_at(entry)).map_or(0, of_subject);
+            let of_group = |entry: usize| {
+                let (weight, difference) =
+                    (followed.weight_at(entry) as f64, count(entry).abs_diff(count(entry - 1)) as f64);
+                weight * (weight - 1.0) * difference * difference / 2.0
+            };
+            (1..entries).map(of_group).fold(0.0, |sum, part| sum + part)
         };
         SampleOfMembers {
             followed: entries as u32,
             largest_weight: (0..entries).map(|entry| followed.weight_at(entry) as u32).fold(1, u32::max),
-            false_positive_variance: (1..entries).map(variance).sum(),
+            false_positive_variance: variance(|subject| subject.false_positives),
+            wrong_opinion_variance: variance(|subject| subject.wrong_opinion_count),
         }
     }
 

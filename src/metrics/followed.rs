@@ -4,7 +4,7 @@ use super::{Metric, MetricFormula, RunRecord};
 use crate::statistics::{self, Bounds, Estimate, Interval};
 
 /// Widens the interval of a count or a rate by what another sample could have shown.
-pub(super) fn with_sampled_members(estimate: Estimate, metric: Metric, runs: &[RunRecord]) -> Estimate {
+pub(super) fn with_unfollowed_members(estimate: Estimate, metric: Metric, runs: &[RunRecord]) -> Estimate {
     let samples = || runs.iter().filter_map(|run| run.outcome.sample);
     let (Some(weight), Some(interval)) =
         (samples().map(|sample| sample.largest_weight).max(), estimate.interval)
@@ -21,8 +21,8 @@ pub(super) fn with_sampled_members(estimate: Estimate, metric: Metric, runs: &[R
         Metric::FalsePositives | Metric::FalsePositivesPerNodeDay | Metric::FalsePositivesPerRun => {
             samples().map(|sample| sample.false_positive_variance).sum::<f64>().sqrt()
         }
-        // These come in bursts of many observers, which the differences between the runs show.
-        _ => 0.0,
+        // Suspicions, flaps and each cause vary at most about as much as all wrong opinions.
+        _ => samples().map(|sample| sample.wrong_opinion_variance).sum::<f64>().sqrt(),
     };
     // The sample can miss what three of the largest groups would have had once (the rule of three).
     let unseen = 3.0 * (f64::from(weight) - 1.0);

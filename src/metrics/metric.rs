@@ -148,6 +148,8 @@ metrics! {
         always(Mean(|run| Some(run.traffic.busiest_second_messages as f64))),
     BytesPerSecond "bytes_per_s" => always(Ratio(|run| (run.traffic.bytes as f64, run.counted_s))),
     LoadImbalance "load_imbalance" => always(Mean(|run| run.load_imbalance())),
+    FollowedNodes "followed_nodes" =>
+        always(Mean(|run| Some(run.outcome.sample?.followed.into()))).only_if(|run| run.outcome.sample.is_some()),
     QueueWaitMean "queue_wait_s_mean" =>
         with_queues(Share(|run| (run.waiting().total_nanos as f64 / NANOS_PER_S, run.waiting().handled as f64))),
     QueueWaitMax "queue_wait_s_max" => with_queues(Maximum(|run| run.waiting().longest.seconds())),

@@ -14,7 +14,8 @@ use crate::statistics::{Bounds, Estimate};
 use crate::units::numbers::{byte_rate, counted, how_often, short_duration, short_number, sort_by_number};
 
 /// The metrics that are shown of each alternative.
-const MAIN_METRICS: [Metric; 13] = [
+const MAIN_METRICS: [Metric; 14] = [
+    Metric::FollowedNodes,
     Metric::Detected,
     Metric::Undetected,
     DETECTION.metric,
@@ -225,8 +226,15 @@ impl Alternatives<'_> {
             }
             _ => "under different conditions",
         };
+        let sampled = self.matching(|metrics| metrics.has_any(Metric::FollowedNodes));
+        let sample = match sampled.len() {
+            0 => String::new(),
+            count => {
+                format!(" In {count} of them, false positives are estimated from a sample of the nodes.")
+            }
+        };
         format!(
-            "{}, {} each, {conditions}.",
+            "{}, {} each, {conditions}.{sample}",
             counted(self.all.len() as f64, self.noun),
             range_text([min, max])
         )

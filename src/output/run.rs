@@ -132,6 +132,11 @@ impl RunReport<'_> {
             .filter(|_| self.total(Metric::StuckDown) == 0.0)
     }
 
+    /// Whether only a sample of the nodes was followed.
+    fn is_sample(&self) -> bool {
+        self.scenario.topology_properties().follows_sample
+    }
+
     /// The false positives according to fault sampling.
     fn long_term(&self) -> Option<&LongTermRate> {
         self.records.first()?.long_term.as_deref()

@@ -126,7 +126,7 @@ fn value_cell(estimate: Option<Estimate>) -> String {
 }
 
 /// The metrics that are written without `--all-columns`.
-const MAIN_METRICS: [Metric; 9] = [
+const MAIN_METRICS: [Metric; 10] = [
     Metric::Crashes,
     Metric::Undetected,
     Metric::DetectionMean,
@@ -136,6 +136,7 @@ const MAIN_METRICS: [Metric; 9] = [
     Metric::FalsePositivesPerMonth,
     Metric::MessagesPerSecond,
     Metric::BytesPerSecond,
+    Metric::FollowedNodes,
 ];
 
 /// Columns that are added if a count is not zero, with this count. The main columns alone would mislead then.

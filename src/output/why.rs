@@ -19,7 +19,9 @@ use crate::engine::event_log::{
     ActiveFault, Event, EventFilter, MessageStep, Period, ROLE_MESSAGE, RecordedEvents, Silence, TimedEvent,
 };
 use crate::engine::network::partitions::Partitions;
-use crate::engine::outcome::run_outcome::{Cause, CrashRecord, Outcome, WrongOpinion, WrongOpinionEnd};
+use crate::engine::outcome::run_outcome::{
+    Cause, CrashRecord, MAX_WRONG_OPINIONS, Outcome, WrongOpinion, WrongOpinionEnd,
+};
 use crate::engine::traits::{DegradedLinks, FaultEffect, Opinion};
 use crate::logs::Timestamp;
 use crate::report::{Block, Report, ReportTable};
@@ -178,7 +180,7 @@ impl<'a> Incident<'a> {
     /// Whether the wrong opinion did not happen in another run with this outcome.
     fn is_prevented_in(&self, outcome: &Outcome) -> bool {
         let IncidentKind::WrongOpinion(wrong_opinion) = self.kind else { return true };
-        let known = outcome.wrong_opinions_total() == outcome.wrong_opinions.len() as u64
+        let known = outcome.wrong_opinions.len() < MAX_WRONG_OPINIONS
             || outcome.wrong_opinions.last().is_some_and(|last| last.start > wrong_opinion.end);
         let is_wrong = |other: &WrongOpinion| {
             other.pair == wrong_opinion.pair

@@ -26,6 +26,14 @@ pub fn is_plausible(record: &RunRecord, scenario: &Scenario) -> bool {
             .long_term
             .as_ref()
             .is_none_or(|rate| [0.0, rate.per_s.low, rate.per_s.value, rate.per_s.high, 1e18].is_sorted())
+        && outcome.sample.is_none_or(|sample| {
+            [sample.followed, sample.largest_weight]
+                .iter()
+                .all(|count| (1..=scenario.cluster().members).contains(count))
+                && [sample.false_positive_variance, sample.wrong_opinion_variance]
+                    .iter()
+                    .all(|one| (0.0..1e40).contains(one))
+        })
         && is_plausible_traffic(&record.traffic)
 }
 

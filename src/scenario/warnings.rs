@@ -65,6 +65,12 @@ impl Scenario {
     pub(crate) fn has_too_short_timeout(&self) -> bool {
         let Some(silence) = self.detector_silence() else { return false };
         let interval = self.heartbeat_timing().interval;
+        let tables = self.topology_model().cost.tables;
+        // Gossip needs about this many rounds to reach most members.
+        let rounds = libm::log(self.cluster().members.into()) / libm::log(1.0 + tables);
+        if tables > 0.0 && silence.max.seconds() < rounds * interval.seconds() {
+            return true;
+        }
         let latency_varies = || {
             let mut latencies = self.network.deliveries().map(|delivery| &delivery.latency);
             latencies.any(|latency| latency.quantile(1.0) > latency.quantile(0.0))

@@ -212,7 +212,8 @@ impl Topology for Gossip {
             polls_subjects: self.exchange == ExchangeMode::Pull,
             relays_heartbeats: true,
             follows_sample: self.follow == Follow::Sample,
-            shortest_interval: Some(self.heartbeat_schedule.interval_range().min),
+            // At a fixed rate, jitter only shifts the rounds.
+            shortest_interval: Some(self.heartbeat_schedule.interval_range().min.min(self.heartbeat_schedule.interval)),
             ..self.heartbeat_schedule.properties()
         }
     }

@@ -8,7 +8,7 @@ use crate::program::{hbsim, hbsim_ok};
 const LARGE: &str = "benches/large.toml --set detector.timeout=10s";
 const WITHOUT_PARTITION: &str = "--set faults.2.for=1ms";
 const CASSANDRA_FAULTS: &str = "cassandra --set duration=10m --set faults=[\
-    {kind='crash',nodes='random:20',at={between=['6m','9m']}},\
+    {kind='crash',nodes='random:20',at={between=['6m','8m']}},\
     {kind='pause',nodes='each',mtbf='10m',for={kind='log-normal',median='1s',p99='20s'}},\
     {kind='partition',isolate='random:10%',at='7m',for='30s'}]";
 
@@ -108,6 +108,38 @@ fn only_large_clusters_are_sampled_and_the_output_says_so() {
         )
         .stdout;
         assert!(text.contains("n7") && text.contains("dead"), "{command}");
+    }
+}
+
+#[test]
+fn a_sweep_warns_about_timeouts_in_which_gossip_cannot_spread_and_says_what_it_samples() {
+    let sweep =
+        ["sweep", "benches/large.toml", "--set", "faults=[]", "--set", "duration=5s", "--nodes", "1001"];
+    for (timeouts, has_warning) in [("detector.timeout=3s,10s", true), ("detector.timeout=10s,20s", false)] {
+        let output = hbsim_ok(&[&sweep[..], &["--sweep", timeouts]].concat());
+        assert_eq!(output.stderr.contains("too short"), has_warning, "{}", output.stderr);
+        assert!(output.stdout.replace('\n', " ").contains("from a sample of the nodes"), "{}", output.stdout);
+    }
+}
+
+/// A clock that drifts by almost nothing makes phi keep all intervals.
+#[test]
+fn phi_gives_the_same_results_if_it_keeps_only_sums() {
+    for change in [
+        "duration=96s",
+        "duration=97s",
+        "duration=99s",
+        "topology.jitter=[0.3,0.5]",
+        "topology.jitter=[-0.5,0.0]",
+    ] {
+        let [sums, all] = ["", ",{kind='clock',nodes='n0',at='0s',drift=0.000001}"].map(|drift| {
+            let faults = format!("faults=[{{kind='crash',nodes='n1',at='60s'}}{drift}]");
+            let phi = "--nodes 10 --set duration=2m --set detector={kind='phi',window=100}";
+            simulate(&format!("benches/large.toml {phi} --set {faults} --set {change}"), "all")
+        });
+        for column in ["detection_s_mean", "wrong_opinions"] {
+            assert!((number(&sums, column) - number(&all, column)).abs() < 1e-6, "{column} with {change}");
+        }
     }
 }
 

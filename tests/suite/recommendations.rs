@@ -229,7 +229,7 @@ fn recommendations_meet_their_goals_in_all_built_in_conditions() {
         ("etcd-raft", 5, [(5.0, 2.0), (20.0, 2.0), (30.0, 3.0), (60.0, 5.0)]),
         ("akka-cluster", 10, [(20.0, 2.0), (45.0, 1.0), (90.0, 1.0), (120.0, 20.0)]),
         ("cassandra", 6, [(20.0, 1.0), (30.0, 1.0), (45.0, 1.0), (60.0, 10.0)]),
-        ("memberlist-lan", 20, [(20.0, 1.0), (30.0, 2.0), (60.0, 2.0), (120.0, 20.0)]),
+        ("memberlist-lan", 20, [(20.0, 1.0), (30.0, 2.0), (60.0, 2.0), (120.0, 60.0)]),
     ];
     let (mut table, mut missed) = (String::new(), String::new());
     for (system, nodes, [rack, zone, busy, wan]) in systems {

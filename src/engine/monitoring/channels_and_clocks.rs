@@ -281,6 +281,10 @@ impl<D: Detector> Detector for AdjustedDetector<'_, D> {
         self.detector.next_heartbeat_announced(history, period);
     }
 
+    fn limit_heartbeats(&self, history: &mut D::History, count: u64) {
+        self.detector.limit_heartbeats(history, count);
+    }
+
     fn has_fixed_timeout(&self) -> bool {
         self.detector.has_fixed_timeout()
     }

@@ -159,14 +159,15 @@ impl<D: Detector> FailureDetector<D> {
         // `None` if deadlines only move to later times. Then the pending check is early enough.
         let earliest_deadline =
             table.row.heartbeats_received(&adjusted_detector, first as usize, marked, arrival);
-        let any_trusted_again = !table.untrusted.is_empty()
-            && self.heartbeats_received_from_untrusted(
-                node_order,
-                observer,
-                (first, marked),
-                arrival,
-                schedule_check,
-            );
+        let any_trusted_again =
+            table.untrusted_entries.iter().any(|entry| is_marked((first, marked), *entry))
+                && self.heartbeats_received_from_untrusted(
+                    node_order,
+                    observer,
+                    (first, marked),
+                    arrival,
+                    schedule_check,
+                );
         if any_trusted_again {
             return self.schedule_earliest_table_check(observer, now);
         }
@@ -187,7 +188,7 @@ impl<D: Detector> FailureDetector<D> {
         for position in 0..count {
             let table = &mut self.tables.tables[observer.as_usize()];
             let (subject, entry) = (table.untrusted[position], table.untrusted_entries[position]);
-            if marked.get(entry.wrapping_sub(first) as usize).is_some_and(|mark| *mark != 0) {
+            if is_marked((first, marked), entry) {
                 table.row.take(&self.policy.detector, entry as usize); // Only the `WatchedSubject` counts for now.
                 let (pair, sent) = (IndexPair { observer, subject }, (arrival.sent, arrival.sent));
                 if let Some(time) = self.record_heartbeat(node_order, pair, None, sent, arrival.arrived) {
@@ -297,6 +298,12 @@ impl<D: Detector> FailureDetector<D> {
         table.next_check = check;
         Some(check)
     }
+}
+
+/// Whether a part of a table, which begins with the entry `first`, has a heartbeat for an entry.
+#[inline]
+fn is_marked((first, marked): (u32, &[u16]), entry: u32) -> bool {
+    marked.get(entry.wrapping_sub(first) as usize).is_some_and(|mark| *mark != 0)
 }
 
 #[cfg(test)]

@@ -274,6 +274,8 @@ pub struct SampleOfMembers {
     pub largest_weight: u32,
     /// The variance that the choice of members adds to the number of false positives.
     pub false_positive_variance: f64,
+    /// The same for the number of wrong opinions.
+    pub wrong_opinion_variance: f64,
 }
 
 /// Results about the leaders in one run.

@@ -91,6 +91,7 @@ impl Scorer {
     pub(super) fn end_wrong_opinion(&mut self, pair: Pair, now: Time, ending: WrongOpinionEnd) {
         let Some(opinions) = self.subjects.get_mut(&pair.subject) else { return };
         let Some(mut wrong_opinion) = opinions.wrong_opinions.remove(&pair.observer) else { return };
+        opinions.wrong_opinion_count += u64::from(wrong_opinion.start >= self.count_from);
         wrong_opinion.end = now;
         wrong_opinion.ending = ending;
         let (is_old, is_known) = (wrong_opinion.start < self.count_from, ending.is_known());

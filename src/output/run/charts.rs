@@ -127,7 +127,8 @@ impl RunReport<'_> {
 
     /// The distribution of the durations of wrong opinions.
     pub(super) fn wrong_opinion_durations(&self) -> Option<Chart> {
-        let lengths = self.chart_data.lengths();
+        // A sample has far more than its share of the long ones.
+        let lengths = Some(self.chart_data.lengths()).filter(|_| !self.is_sample())?;
         let points = cumulative_steps(&lengths);
         let ([min, _], [max, _]) = (*points.first()?, *points.last()?);
         let [median, share] = *points.iter().find(|[_, share]| *share >= 0.5)?;

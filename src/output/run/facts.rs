@@ -48,8 +48,14 @@ impl RunReport<'_> {
             ),
             (
                 "split brain",
-                if_any(Metric::SplitBrain, &|_| self.time_per_fault(Metric::SplitBrain))
-                    .filter(|_| !scenario.topology_properties().elects_leader),
+                if_any(Metric::SplitBrain, &|_| {
+                    format!(
+                        "{}{}",
+                        if self.is_sample() { "at least " } else { "" },
+                        self.time_per_fault(Metric::SplitBrain)
+                    )
+                })
+                .filter(|_| !scenario.topology_properties().elects_leader),
             ),
             ("elections", if_any(Metric::Elections, &|total| format!("{} per run", per_run(total)))),
             (
@@ -121,7 +127,11 @@ impl RunReport<'_> {
             let runs = counted(self.runs(), "run");
             return match self.summary.estimate(Metric::FalsePositivesPerRun).filter(|_| count > 0.0) {
                 Some(per_run)
-                    if self.records.iter().all(|run| run.outcome.false_positives as f64 == per_run.value) =>
+                    if !self.is_sample()
+                        && self
+                            .records
+                            .iter()
+                            .all(|run| run.outcome.false_positives as f64 == per_run.value) =>
                 {
                     format!("{} in every run", format_number(per_run.value))
                 }
@@ -167,20 +177,17 @@ impl RunReport<'_> {
         Some(format!("a false positive {how_often} per node"))
     }
 
-    /// The flaps, if they are due to crashes. Otherwise they only repeat the false positives.
     /// How many nodes stood for all, if the tables only had a sample.
     fn followed_fact(&self) -> Option<String> {
-        let followed =
-            self.sum_over_runs(|run| run.outcome.sample.map_or(0.0, |sample| sample.followed.into()));
-        let (nodes, members) = ((followed / self.runs()).round(), self.scenario.cluster().members);
-        (followed > 0.0).then(|| {
-            format!(
-                "{nodes} of {members} nodes per run: all that crash, and a sample that stands for the rest; \
-                 --set topology.follow=all follows all"
-            )
-        })
+        let nodes = self.summary.estimate(Metric::FollowedNodes)?.value.round();
+        Some(format!(
+            "{nodes} of {} nodes per run: all that crash, and a sample for the false positives; \
+             --set topology.follow=all follows all",
+            self.scenario.cluster().members
+        ))
     }
 
+    /// The flaps, if they are due to crashes. Otherwise they only repeat the false positives.
     fn flaps_fact(&self) -> Option<String> {
         let (flaps, within) = (self.total(Metric::Flaps), short_duration(FLAP_WITHIN.seconds()));
         (flaps > self.total(Metric::WrongOpinions) && self.total(Metric::Elections) == 0.0).then(|| {

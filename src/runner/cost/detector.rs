@@ -5,6 +5,7 @@ use super::{MessageCopies, QUEUE_SLACK, cost_of_member, expected_fault_changes};
 use crate::detectors::SilenceStart;
 use crate::engine::monitoring::{BYTES_PER_QUEUED_VERDICT, BYTES_PER_VERDICT_QUEUE, CheckSchedule};
 use crate::engine::outcome::Scorer;
+use crate::faults::FaultConfig;
 use crate::runner::ScenarioRunner;
 use crate::scenario::Scenario;
 use crate::units::time::Time;
@@ -41,9 +42,13 @@ impl DetectorCost {
         let fault_changes = expected_fault_changes(scenario);
         let footprint = simulation.footprint();
         let kind = &scenario.detector.kind;
-        // Only tables tell a detector how many heartbeats there can be.
+        // Only tables tell a detector how many heartbeats there can be, and only if all clocks are right.
+        let has_drift = scenario.faults.iter().any(|fault| matches!(fault, FaultConfig::ClockDrift(_)));
         let needs_bytes =
-            cost.table_entries == 0.0 || kind.implementation().needs_history_bytes_for(heartbeats);
+            scenario.topology_properties().shortest_interval.filter(|_| !has_drift).is_none_or(|interval| {
+                kind.implementation()
+                    .needs_history_bytes_for(scenario.duration.seconds() / interval.seconds())
+            });
         let history = kind.detector().boxed_bytes() as f64
             + if needs_bytes { kind.implementation().history_bytes(heartbeats) } else { 0.0 };
         let learned = if kind.implementation().learns() { pairs * heartbeats } else { 0.0 };

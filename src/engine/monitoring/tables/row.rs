@@ -106,7 +106,7 @@ impl<M> HistoryRow<M> {
                 }
             }
             HistoryRow::Arrivals(arrivals) => {
-                let number = arrivals.number_of(arrival);
+                let number = arrivals.number_of(arrival, first > 0);
                 for (last, marked) in arrivals.last[first..first + marked.len()].iter_mut().zip(marked) {
                     *last = if *marked == 0 { *last } else { number };
                 }
@@ -176,9 +176,9 @@ impl<M> HistoryRow<M> {
 }
 
 impl ArrivalLog {
-    /// The number of the current arrival.
-    fn number_of(&mut self, arrival: HeartbeatArrival) -> u16 {
-        if self.log.back() != Some(&arrival) {
+    /// The number of the current arrival. Only a later part of a table needs the last arrival, which is a cache miss.
+    fn number_of(&mut self, arrival: HeartbeatArrival, is_later_part: bool) -> u16 {
+        if !is_later_part || self.log.back() != Some(&arrival) {
             if self.first + self.log.len() as u16 == NOT_IN_ROW {
                 self.renumber();
             }
