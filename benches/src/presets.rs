@@ -24,19 +24,20 @@ pub fn compare(effort: Effort) -> Result<(), Failure> {
     println!("|---|---|---:|---:|---:|---|---:|");
     let (mut times, mut imprecise) = ([const { Vec::new() }; 4], Vec::new());
     for name in names.step_by(if effort.quick { QUICK_STEP } else { 1 }) {
-        let (run_s, rows) = ask(&hbsim, &format!("run {name} --in zone --replications 1 --threads 1"))?;
+        let (run_s, rows) =
+            ask(&hbsim, &format!("run {name} --in zone --replications 1 --threads 1 --quiet"))?;
         let per_year = |end| number(&rows[0][format!("false_positives_per_month{end}")]) * 365.0 / 30.0;
         let [low, rate, high] = ["_low", "", "_high"].map(per_year);
         if !(high < 1.0 || low >= 0.8 * rate && high <= 1.2 * rate) {
             imprecise.push(name);
         }
-        let (review_s, review) = ask(&hbsim, &format!("tune {name} --threads 1"))?;
+        let (review_s, review) = ask(&hbsim, &format!("tune {name} --threads 1 --quiet"))?;
         // These goals leave some room, and most presets need other settings for them.
         let limit = 2.0 * number(&review["current"]["detection"]["value"]);
         let goals = format!("--detect {limit:.1}s --false-positives 1/month");
-        let (search_s, search) = ask(&hbsim, &format!("tune {name} {goals} --threads 1"))?;
+        let (search_s, search) = ask(&hbsim, &format!("tune {name} {goals} --threads 1 --quiet"))?;
         let length = 2.0 * number(&review["current"]["survives_outage_s"]).max(1.0);
-        let (survive_s, _) = ask(&hbsim, &format!("tune {name} --survive {length}s --threads 1"))?;
+        let (survive_s, _) = ask(&hbsim, &format!("tune {name} --survive {length}s --threads 1 --quiet"))?;
         let answer = match (&search["kept"], &search["recommendation"]) {
             (Value::Bool(true), _) => "keep",
             (_, Value::Null) => "no setting",
@@ -65,7 +66,7 @@ pub fn compare(effort: Effort) -> Result<(), Failure> {
 
 /// The processor time of a command, and its result.
 fn ask(hbsim: &Path, arguments: &str) -> Result<(f64, Value), Failure> {
-    let run = measured(Command::new(hbsim).args(arguments.split(' ')).args(["--format", "json", "--quiet"]))?;
+    let run = measured(Command::new(hbsim).args(arguments.split(' ')).args(["--format", "json"]))?;
     Ok((run.user_s, serde_json::from_str(&run.output)?))
 }
 
