@@ -213,7 +213,9 @@ impl Topology for Gossip {
             relays_heartbeats: true,
             follows_sample: self.follow == Follow::Sample,
             // At a fixed rate, jitter only shifts the rounds.
-            shortest_interval: Some(self.heartbeat_schedule.interval_range().min.min(self.heartbeat_schedule.interval)),
+            shortest_interval: Some(
+                self.heartbeat_schedule.interval_range().min.min(self.heartbeat_schedule.interval),
+            ),
             ..self.heartbeat_schedule.properties()
         }
     }

@@ -79,7 +79,8 @@ fn count_marks(followed: &FollowedMembers, marks: &[u16], counts: impl Fn(u16) -
     if !followed.is_sample() {
         return marks.iter().filter(|mark| counts(**mark)).count();
     }
-    let weight = |(entry, mark): (usize, &u16)| usize::from(counts(*mark)) * followed.weight_at(entry) as usize;
+    let weight =
+        |(entry, mark): (usize, &u16)| usize::from(counts(*mark)) * followed.weight_at(entry) as usize;
     marks.iter().enumerate().map(weight).sum()
 }
 
