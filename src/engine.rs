@@ -10,6 +10,7 @@ pub(crate) mod event_queue;
 pub(crate) mod exchange;
 pub(crate) mod fault_effect;
 pub(crate) mod followed;
+pub(crate) mod history;
 pub(crate) mod key_numbers;
 pub(crate) mod monitoring;
 pub(crate) mod network;

@@ -35,6 +35,7 @@ crate::family! {
     /// The fault that `kind` in a `[[faults]]` table names.
     pub enum FaultConfig, a "fault" read with FaultReadContext<'_>, seen as dyn Fault;
     "crash" => crash::Crash,
+    "hang" => hang::Hang,
     "pause" => pause::Pause,
     "slow" => slow::Slow,
     "partition" => partition::Partition,
@@ -47,6 +48,20 @@ impl FaultConfig {
     /// Whether it is a crash, so that all nodes that are up behave as without faults.
     pub(crate) fn is_crash(&self) -> bool {
         matches!(self, FaultConfig::Crash(_))
+    }
+
+    /// Whether it is a crash or a hang, which observers should detect.
+    pub(crate) fn is_failure(&self) -> bool {
+        matches!(self, FaultConfig::Crash(_) | FaultConfig::Hang(_))
+    }
+
+    /// Whether it returns at a rate that can stand for the long term. Failures at fixed times are only examples.
+    pub(crate) fn has_rate(&self) -> bool {
+        match self {
+            FaultConfig::Crash(crash) => crash.schedule.timing().is_random(),
+            FaultConfig::Hang(hang) => hang.schedule.timing().is_random(),
+            _ => self.disturbance_timing().is_some_and(|timing| timing.period().is_some()),
+        }
     }
 
     /// Whether it replays an event of this kind.

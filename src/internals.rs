@@ -1,10 +1,12 @@
 //! What the tests of hbsim need beyond the public API. It can change in any version.
 
+pub use crate::clients::{ClientOutcome, FailureCause};
 pub use crate::commands::Experiment;
 pub use crate::config::{Document, FileLoader};
 pub use crate::detectors::DetectorKind;
 pub use crate::engine::cluster::NodeId;
 pub use crate::engine::control::RunControl;
+pub use crate::engine::history::{History, Status};
 pub use crate::engine::outcome::run_outcome::{
     Cause, CrashRecord, Leadership, MissingCounts, WrongOpinion, WrongOpinionEnd,
 };

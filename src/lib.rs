@@ -67,6 +67,7 @@
 #[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod cli;
+mod clients;
 mod commands;
 mod config;
 mod detectors;

@@ -3,6 +3,7 @@
 
 mod alternatives;
 mod charts;
+mod clients;
 mod comparison;
 mod conditions;
 mod expectations;

@@ -20,6 +20,7 @@ use std::path::Path;
 
 use serde::Serialize;
 
+use crate::clients::{Actions, Clients, ClientsReadContext};
 use crate::config::{
     DefaultValue, Document, FileLoader, FromValue, InputFile, InputFiles, Table, TableDeclaration,
     TableReader, Value, ValuePosition, ValueType, default, keys_of, optional, read_document,
@@ -27,6 +28,7 @@ use crate::config::{
 use crate::detectors::{DetectorConfig, HeartbeatTiming};
 use crate::engine::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::monitoring::VerdictPolicy;
+use crate::engine::simulation::RestartPolicy;
 use crate::engine::traits::Properties;
 use crate::error::{Diagnostics, Error, printable};
 use crate::faults::{FaultConfig, FaultReadContext};
@@ -62,7 +64,7 @@ pub struct Scenario {
     /// The simulated time of each run.
     pub(crate) duration: Span,
     /// The time at the start of each run that is not measured.
-    pub(crate) warmup: Span,
+    pub warmup: Span,
     /// The number of independent runs.
     pub replications: u32,
     /// The `[cluster]` table.
@@ -75,6 +77,10 @@ pub struct Scenario {
     pub detector: DetectorConfig,
     /// The `[verdict]` table.
     pub(crate) verdict: VerdictConfig,
+    /// The `[actions]` table.
+    pub(crate) actions: Option<Actions>,
+    /// The `[clients]` table.
+    pub(crate) clients: Option<Clients>,
     /// The `[network]` table.
     pub network: NetworkConfig,
     /// The conditions. `network` and `faults` already include them.
@@ -193,6 +199,18 @@ impl Scenario {
                 none.clone(),
             )
             .with(
+                "actions",
+                "What happens after a verdict.",
+                <Actions as FromValue>::value_type(),
+                none.clone(),
+            )
+            .with(
+                "clients",
+                "Requests to the nodes.",
+                <Clients as FromValue<ClientsReadContext>>::value_type(),
+                none.clone(),
+            )
+            .with(
                 "conditions",
                 "How the network and the processes behave.",
                 Conditions::name_or_table(),
@@ -261,6 +279,7 @@ impl Scenario {
             duration: keys.as_ref().map_or(Span::LONGEST, |keys| keys.duration),
             loader,
         };
+        let (actions, clients) = read_actions_and_clients(table, &context, properties.as_ref());
         let conditions = table.entry("conditions").and_then(|entry| {
             Conditions::read_name_or_table(&entry.value, &table.position("conditions"), &context)
         });
@@ -293,6 +312,8 @@ impl Scenario {
             topology: topology?,
             detector: detector?,
             verdict: verdict?,
+            actions,
+            clients,
             network: network?,
             conditions,
             faults,
@@ -316,6 +337,11 @@ impl Scenario {
     /// How the topology behaves without faults.
     pub(crate) fn topology_model(&self) -> TopologyModel {
         self.topology.model(self.cluster())
+    }
+
+    /// How nodes are restarted after a verdict, if they are.
+    pub(crate) fn restart_policy(&self) -> Option<RestartPolicy> {
+        self.actions?.restart_policy()
     }
 
     /// The number of nodes whose crashes are measured.
@@ -356,6 +382,31 @@ impl Scenario {
         toml::to_string(&Scenario { faults: self.own_faults().to_vec(), ..self.clone() })
             .map_err(|error| Error::system(format!("cannot write the scenario as TOML: {error}")))
     }
+}
+
+fn read_actions_and_clients(
+    table: &mut TableReader<'_>,
+    context: &FaultReadContext<'_>,
+    properties: Option<&Properties>,
+) -> (Option<Actions>, Option<Clients>) {
+    let actions = table.optional_table("actions", |table| Actions::read(table, &()));
+    let context =
+        ClientsReadContext { members: context.cluster.members, has_leader: context.has_leader, actions };
+    let clients = table.optional_table("clients", |table| Clients::read(table, &context));
+    if let Some(action) =
+        actions.and_then(|actions| actions.only_for_clients()).filter(|_| !table.has("clients"))
+    {
+        let help = format!("add [clients] with rate = \"100/s\", or delete {action}");
+        table.report(&format!("actions.{action}"), format!("`{action}` has no effect without clients"), help);
+    }
+    if properties.is_some_and(|properties| properties.follows_sample) {
+        for name in ["actions", "clients"].into_iter().filter(|name| table.has(name)) {
+            let reason =
+                format!("[{name}] needs the verdicts on all nodes, but only a sample of them is followed");
+            table.report(name, reason, format!("add follow = \"all\" to [topology], or delete [{name}]"));
+        }
+    }
+    (actions, clients)
 }
 
 /// Reports a sweep where a single scenario is needed. The rest is not checked, because the sweep may set required keys.

@@ -29,6 +29,7 @@ crate::family! {
     "swim" => swim::Swim,
     "hierarchical" => hierarchical::Hierarchical,
     "leader" => leader::Leader,
+    "lease" => lease::Lease,
 }
 
 /// What a topology needs to know while it reads its keys.

@@ -50,6 +50,8 @@ pub enum FaultEffect {
         /// Whether the host still answers "connection refused".
         refuses_connections: bool,
     },
+    /// The application does no work, which is a failure of the node. Several hangs end with the last one, or with a crash.
+    Hang,
     /// The process is paused. It resumes when no pause fault is active at the node. A crash ends all pauses,
     /// and a process that is down cannot be paused.
     Pause(PauseEffect),
@@ -136,6 +138,17 @@ pub struct NetworkPartition {
     pub sides: Vec<Vec<Range<u32>>>,
     /// What is blocked, seen from the first side.
     pub direction: BlockedDirection,
+}
+
+impl NetworkPartition {
+    /// The nodes that it separates from the rest: those that are isolated, or those outside the largest side.
+    pub(crate) fn cut_off(&self, affected: Option<NodeId>) -> Vec<NodeId> {
+        let size = |side: usize| self.sides[side].iter().map(ExactSizeIterator::len).sum::<usize>();
+        let largest = (0..self.sides.len()).max_by_key(|side| size(*side)).filter(|_| self.sides.len() > 1);
+        let others = self.sides.iter().enumerate().filter(|(side, _)| Some(*side) != largest);
+        let nodes = others.flat_map(|(_, ranges)| ranges.iter().cloned().flatten()).map(NodeId);
+        nodes.chain(affected.filter(|_| self.sides.is_empty())).collect()
+    }
 }
 
 /// Which direction is blocked.

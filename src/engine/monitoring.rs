@@ -192,7 +192,7 @@ impl<D: Detector> FailureDetector<D> {
 
     /// A new opinion of an observer, to be recorded.
     fn opinion_change(&self, pair: Pair, opinion: Opinion) -> OpinionChange {
-        OpinionChange::new(pair, opinion, self.scorer.is_down(pair.subject))
+        OpinionChange::new(pair, opinion, self.scorer.has_failed(pair.subject))
     }
 
     /// The nodes that watch a subject now.

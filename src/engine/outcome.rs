@@ -8,6 +8,7 @@ mod crashes;
 mod dissemination;
 mod leadership;
 pub(crate) mod message_counts;
+mod restarts;
 pub(crate) mod run_outcome;
 mod wrong_opinions;
 
@@ -16,6 +17,7 @@ use std::rc::Rc;
 
 use super::cluster::{Cluster, NodeId, Pair};
 use super::followed::FollowedMembers;
+use super::history::{History, Status};
 use super::outcome::run_outcome::{MissingCounts, Outcome, SampleOfMembers, WrongOpinion, WrongOpinionEnd};
 use super::traits::{Authority, Properties, Watches};
 use crate::units::time::{Span, Time};
@@ -108,8 +110,14 @@ pub(crate) struct Scorer {
     split_brain: SplitBrain,
     /// Until when node time and pair time have been added up.
     counted_until: Time,
-    /// Crashes of nodes that have not restarted, by node.
+    /// Crashes and hangs that have not ended, by node.
     open_crashes: BTreeMap<NodeId, OpenCrash>,
+    /// The nodes that have been marked down and wait for their restart to be scheduled.
+    new_verdicts: Vec<NodeId>,
+    /// The nodes that an action has killed, and since when they are down.
+    killed: BTreeMap<NodeId, Time>,
+    /// Set if the run keeps it.
+    pub history: Option<History>,
     /// What happens to a followed subject counts for all members that it stands for.
     pub followed: Rc<FollowedMembers>,
     outcome: Outcome,
@@ -151,6 +159,9 @@ impl Scorer {
             split_brain: SplitBrain::default(),
             counted_until: Time::ZERO,
             open_crashes: BTreeMap::new(),
+            new_verdicts: Vec::new(),
+            killed: BTreeMap::new(),
+            history: None,
             followed: Rc::default(),
             outcome,
         }
@@ -161,9 +172,18 @@ impl Scorer {
         node.0 < self.counted_nodes
     }
 
-    /// Whether a node is down.
-    pub(crate) fn is_down(&self, node: NodeId) -> bool {
-        self.down[node.index()]
+    /// Whether a node is down or hangs. Then an observer that considers it dead is right.
+    pub(crate) fn has_failed(&self, node: NodeId) -> bool {
+        self.down[node.index()] || self.open_crashes.contains_key(&node)
+    }
+
+    /// A status of a node begins or ends.
+    pub(crate) fn record(&mut self, node: NodeId, status: Status, begins: bool, now: Time) {
+        match &mut self.history {
+            Some(history) if begins => history.begin(node, status, now),
+            Some(history) => history.end(node, status, now),
+            None => (),
+        }
     }
 
     /// The present leader. If there are several, the one that became leader last.
@@ -187,7 +207,7 @@ impl Scorer {
         self.trust(pair, now);
         self.end_verdict(pair, now);
         self.drop_opinion(pair, now);
-        if self.down[pair.subject.index()] {
+        if self.has_failed(pair.subject) {
             let opinions = self.subjects.entry(pair.subject).or_default();
             opinions.watched_since.insert(pair.observer, now);
         }
@@ -260,6 +280,7 @@ impl Scorer {
         if let Some(leaders) = &mut self.leaders {
             leaders.set_role(node, role, now);
         }
+        self.record(node, Status::Leading, role == ElectionRole::Leader, now);
     }
 
     /// The run ends. `observers_by_node` lists, for each node that is down, the observers that count.
@@ -277,6 +298,9 @@ impl Scorer {
             }
             self.count_if_stuck_down(subject, end);
             self.cut_off_false_downtime(subject, end);
+        }
+        while let Some(node) = self.killed.keys().next().copied() {
+            self.end_restart(node, end);
         }
         self.add_split_brain_time(end);
         self.outcome.sample = self.followed.is_sample().then(|| self.sample_of_members());

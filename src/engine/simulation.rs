@@ -14,6 +14,7 @@ mod faults;
 mod messages;
 mod node_context;
 mod paused_nodes;
+mod restarts;
 mod simultaneous;
 mod state;
 mod tcp_messages;
@@ -25,6 +26,7 @@ use super::control::RunControl;
 use super::digest::Digest;
 use super::event_log::{EventFilter, EventLog, MessageStep, RecordedEvents};
 use super::event_queue::Queue;
+use super::history::History;
 use super::monitoring::{DetectorId, FailureDetector, IndexPair, MonitoringPolicy, Notification};
 use super::network::Network;
 use super::network::tcp::ConnectionId;
@@ -43,6 +45,8 @@ use connection_close::ConnectionClose;
 use fast_path::FastPath;
 use node_context::NodeContext;
 use paused_nodes::TimerPosition;
+pub(crate) use restarts::RestartPolicy;
+use restarts::RestartStep;
 use state::SimulationState;
 use tcp_messages::TcpEvent;
 
@@ -65,6 +69,10 @@ pub(crate) struct Run<'a> {
     pub counts_by_second: bool,
     /// The events to record, if any.
     pub event_filter: Option<EventFilter>,
+    /// Whether to keep the history of the nodes.
+    pub keeps_history: bool,
+    /// Set if nodes are restarted after a verdict. Then there is no fast path, and only one detector.
+    pub restart: Option<RestartPolicy>,
 }
 
 /// The result of a run.
@@ -78,6 +86,8 @@ pub struct EngineOutput {
     pub events: u64,
     /// How many messages the fast path has counted.
     pub counted_messages: u64,
+    /// What happened to each node, if the run has kept that.
+    pub history: Option<History>,
     /// The recorded events.
     pub(crate) event_log: RecordedEvents,
     /// A hash of all results except the recorded events.
@@ -136,6 +146,10 @@ fn failure_detector<D: Detector>(
     let Run { cluster, network, random_streams, count_from, .. } = *run;
     let mut scorer = Scorer::new(cluster, properties, count_from);
     scorer.followed = Rc::clone(followed);
+    scorer.history = run.keeps_history.then(History::default);
+    if run.restart.is_some() {
+        scorer.count_restarts();
+    }
     let channels = (network.channel_count(), network.required_channels);
     let mut detector = FailureDetector::new(settings, cluster, properties, channels, random_streams, scorer);
     detector.id = id;
@@ -214,6 +228,8 @@ enum ScheduledEvent<M, T> {
     CheckTable(DetectorId, NodeIndex),
     /// A detector declares deaths that it had to delay because of its rate limit.
     DeclareDeaths(DetectorId, NodeIndex),
+    /// An action restarts a node.
+    Restart(NodeId, RestartStep),
 }
 
 /// A message on its way, with its sender and receiver.
@@ -366,6 +382,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             ScheduledEvent::DeclareDeaths(detector_id, observer) => {
                 self.declare_deaths(detector_id, observer)
             }
+            ScheduledEvent::Restart(node, step) => self.handle_restart_step(node, step),
         }
     }
 
@@ -378,12 +395,13 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         }
     }
 
-    /// Passes new opinions of the detectors to their observers, and schedules delayed verdicts.
+    /// Passes new opinions of the detectors to their observers, and schedules delayed verdicts and restarts.
     #[inline]
     fn notify_observers(&mut self) {
-        if self.state.can_have_notifications
-            && self.state.detectors.iter().any(|detector| !detector.notifications.is_empty())
-        {
+        let has_news = |detector: &FailureDetector<D>| {
+            !detector.notifications.is_empty() || detector.scorer.has_new_verdicts()
+        };
+        if self.state.can_have_notifications && self.state.detectors.iter().any(has_news) {
             for detector in 0..self.state.detectors.len() {
                 self.handle_notifications_of(detector);
             }
@@ -408,6 +426,9 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             self.topology.on_verdict(&mut self.nodes[node_index.as_usize()], &mut context, subject, opinion);
         }
         self.state.detectors[detector].notifications.clear();
+        if let Some(policy) = &self.state.run.restart {
+            self.schedule_restarts(policy);
+        }
     }
 
     /// A timer in the ring expires.
@@ -528,12 +549,14 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let observers_by_node: Vec<Vec<NodeId>> =
             crashed_nodes.into_iter().map(|node| state.observers_of(node)).collect();
         let SimulationState { detectors, traffic, events, run, .. } = state;
-        let result = |detector: FailureDetector<D>| {
+        let result = |mut detector: FailureDetector<D>| {
+            let history = detector.scorer.history.take();
             let event_log = detector.event_log.map_or_else(RecordedEvents::default, |log| log.finish());
             let outcome = detector.scorer.finish(run.end, &observers_by_node);
             let mut digest = outcome.digest;
             traffic.add_to(&mut digest);
-            EngineOutput { outcome, traffic: traffic.clone(), events, counted_messages, event_log, digest }
+            let traffic = traffic.clone();
+            EngineOutput { outcome, traffic, events, counted_messages, history, event_log, digest }
         };
         detectors.into_iter().map(result).collect()
     }

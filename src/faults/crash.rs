@@ -15,7 +15,7 @@ crate::table! {
     /// The process is gone. After `for` it restarts with empty memory.
     pub struct Crash(context: FaultReadContext<'_>) {
         #[serde(flatten)]
-        schedule: FaultSchedule,
+        pub(super) schedule: FaultSchedule,
         /// What others notice about connections to the node.
         connections: AfterCrash = default(AfterCrash::TimeOut),
     }

@@ -6,6 +6,7 @@ use super::MetricFormula::{
 };
 use super::Statistic::Quantile;
 use super::{CrashDuration, DetectedBy, MetricFormula, RunRecord, Statistic};
+use crate::clients::FailureCause;
 use crate::engine::outcome::run_outcome::Cause;
 use crate::statistics::Estimate;
 
@@ -79,7 +80,7 @@ metrics! {
     FalsePositivesPerNodeDay "false_positives_per_node_day" =>
         if_recurring(Rate(|run| (run.outcome.false_positives, run.watched_node_s() / SECONDS_PER_DAY))),
     FalsePositivesPerMonth "false_positives_per_month" =>
-        always(Rate(|run| (run.outcome.false_positives, run.counted_s / (30.0 * SECONDS_PER_DAY))))
+        always(Rate(|run| (run.outcome.false_positives, run.months())))
             .only_if(|run| run.long_term.is_some()),
     FalsePositivesPerRun "false_positives_per_run" => always(Rate(|run| (run.outcome.false_positives, 1.0))),
     StuckDown "stuck_down" => always(Total(|run| run.outcome.stuck_down)),
@@ -134,6 +135,41 @@ metrics! {
     Elections "elections" => with_leader(RareCount(|run| run.leadership().elections)),
     UnnecessaryElections "unnecessary_elections" =>
         with_leader(RareCount(|run| run.leadership().unnecessary_elections)),
+    Restarts "restarts" => with_restarts(RareCount(|run| run.restarts().count)),
+    UnnecessaryRestarts "unnecessary_restarts" => with_restarts(RareCount(|run| run.restarts().unnecessary)),
+    RepeatedRestarts "repeated_restarts" => with_restarts(RareCount(|run| run.restarts().repeated)),
+    RestartDowntime "restart_downtime_s" =>
+        with_restarts(Sum(|run| run.restarts().downtime_nanos as f64 / NANOS_PER_S)),
+    Failovers "failovers" => with_clients(Total(|run| run.clients().failovers)),
+    UnfinishedFailovers "unfinished_failovers" => with_clients(Total(|run| run.clients().unfinished_failovers)),
+    FailoverMean "failover_s_mean" =>
+        with_clients(Ratio(|run| (run.clients().failover_s, run.clients().failovers as f64))),
+    FailoverMax "failover_s_max" =>
+        always(Maximum(|run| run.clients().longest_failover_s)).only_if(|run| run.clients().failovers > 0),
+    Availability "availability" =>
+        with_clients(Accuracy(|run| (run.clients().failed_total(), run.clients().requests))),
+    FailedRequests "failed_requests" => with_clients(Sum(|run| run.clients().failed_total())),
+    FailedRequestsCrash "failed_requests_crash" =>
+        with_clients(Sum(|run| run.clients().failed[FailureCause::Crash as usize])),
+    FailedRequestsPause "failed_requests_pause" =>
+        with_clients(Sum(|run| run.clients().failed[FailureCause::Pause as usize])),
+    FailedRequestsFalsePositive "failed_requests_false_positive" =>
+        with_clients(Sum(|run| run.clients().failed[FailureCause::FalsePositive as usize])),
+    FailedRequestsOverload "failed_requests_overload" =>
+        with_clients(Sum(|run| run.clients().failed[FailureCause::Overload as usize])),
+    FailedRequestsPerMonth "failed_requests_per_month" =>
+        in_long_term(Share(|run| (run.clients().failed_total(), run.months()))),
+    FailedRequestsPerMonthCrash "failed_requests_per_month_crash" =>
+        in_long_term(Share(|run| (run.clients().failed[FailureCause::Crash as usize], run.months()))),
+    FailedRequestsPerMonthPause "failed_requests_per_month_pause" =>
+        in_long_term(Share(|run| (run.clients().failed[FailureCause::Pause as usize], run.months()))),
+    FailedRequestsPerMonthFalsePositive "failed_requests_per_month_false_positive" =>
+        in_long_term(Share(|run| (run.clients().failed[FailureCause::FalsePositive as usize], run.months()))),
+    FailedRequestsPerMonthOverload "failed_requests_per_month_overload" =>
+        in_long_term(Share(|run| (run.clients().failed[FailureCause::Overload as usize], run.months()))),
+    RetriedRequests "retried_requests" => with_clients(Sum(|run| run.clients().retried)),
+    ConflictingWrites "conflicting_writes" => with_clients(Sum(|run| run.clients().conflicting_writes)),
+    RejectedWrites "rejected_writes" => with_clients(Sum(|run| run.clients().rejected_writes)),
     MessagesSent "messages_sent" => always(Total(|run| run.sent())),
     MessagesDelivered "messages_delivered" => always(Total(|run| run.traffic.delivered.iter().sum())),
     MessagesLost "messages_lost" => always(Total(|run| run.traffic.lost.iter().sum())),
@@ -235,6 +271,21 @@ fn if_recurring(formula: MetricFormula) -> Definition {
 /// A metric for topologies with a leader.
 fn with_leader(formula: MetricFormula) -> Definition {
     always(formula).only_if(|run| run.outcome.leadership.is_some())
+}
+
+/// A metric for scenarios whose actions restart nodes.
+fn with_restarts(formula: MetricFormula) -> Definition {
+    always(formula).only_if(|run| run.outcome.restarts.is_some())
+}
+
+/// A metric for scenarios with clients.
+fn with_clients(formula: MetricFormula) -> Definition {
+    always(formula).only_if(|run| run.clients.is_some())
+}
+
+/// A metric for clients whose faults are typical of a month.
+fn in_long_term(formula: MetricFormula) -> Definition {
+    always(formula).only_if(|run| run.possible.stands_for_long_term)
 }
 
 /// The time from a crash until these observers declare the node dead.

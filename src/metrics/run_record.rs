@@ -3,9 +3,10 @@
 use std::io;
 
 use super::LongTermRate;
+use crate::clients::ClientOutcome;
 use crate::engine::digest::Digest;
 use crate::engine::outcome::message_counts::MessageCounts;
-use crate::engine::outcome::run_outcome::{Cause, CrashOutcome, Leadership, Outcome};
+use crate::engine::outcome::run_outcome::{Cause, CrashOutcome, Leadership, Outcome, Restarts};
 use crate::engine::receive_queue::WaitTimes;
 use crate::engine::simulation::EngineOutput;
 use crate::units::time::Span;
@@ -25,7 +26,9 @@ pub struct RunRecord {
     pub nodes: f64,
     /// Which events are possible in this scenario.
     pub possible: PossibleEvents,
-    /// A hash of all results.
+    /// What clients experienced, if there are any.
+    pub clients: Option<Box<ClientOutcome>>,
+    /// A hash of all results of the simulation.
     pub digest: Digest,
     /// The false positives according to fault sampling. The first run of a scenario with rare faults carries them, so
     /// that they are stored and resumed with it.
@@ -45,6 +48,8 @@ pub struct PossibleEvents {
     pub pauses: bool,
     /// A fault disturbs living nodes once per run. Rates per day would only reflect the duration of the run.
     pub one_off_fault: bool,
+    /// The faults that clients experience in the runs are typical of a month.
+    pub stands_for_long_term: bool,
 }
 
 /// Uses the details of each run, which are not kept in memory.
@@ -70,7 +75,17 @@ impl RunRecord {
     ) -> RunRecord {
         let EngineOutput { outcome, traffic, digest, .. } = outcome;
         let (counted_s, nodes) = (measured.seconds(), f64::from(nodes));
-        RunRecord { number, outcome, traffic, counted_s, nodes, possible, digest, long_term: None }
+        RunRecord {
+            number,
+            outcome,
+            traffic,
+            counted_s,
+            nodes,
+            possible,
+            clients: None,
+            digest,
+            long_term: None,
+        }
     }
 
     /// Crashes that were declared for the cluster.
@@ -146,6 +161,21 @@ impl RunRecord {
     /// Results about leaders.
     pub fn leadership(&self) -> Leadership {
         self.outcome.leadership.unwrap_or_default()
+    }
+
+    /// Results about restarts.
+    pub fn restarts(&self) -> Restarts {
+        self.outcome.restarts.unwrap_or_default()
+    }
+
+    /// What clients experienced.
+    pub fn clients(&self) -> ClientOutcome {
+        self.clients.as_deref().copied().unwrap_or_default()
+    }
+
+    /// The measured time in months of 30 days.
+    pub(crate) fn months(&self) -> f64 {
+        self.counted_s / (30.0 * 86_400.0)
     }
 
     /// How long messages waited in queues.

@@ -16,6 +16,7 @@ const SECOND: u128 = Span::SECOND.nanos() as u128;
 /// A run without events, in a scenario without faults.
 fn quiet_run() -> RunRecord {
     RunRecord {
+        clients: None,
         long_term: None,
         number: 0,
         outcome: Outcome::default(),
@@ -83,6 +84,7 @@ fn without_events_a_possible_count_is_zero_with_an_upper_limit() {
         partitions: true,
         pauses: true,
         one_off_fault: false,
+        stands_for_long_term: false,
     };
     (run.outcome.unmonitored_nanos, run.outcome.split_brain_nanos) = (Some(0), Some(0));
     run.traffic.wait_times = Some(WaitTimes { handled: 7, ..WaitTimes::default() });
@@ -135,6 +137,7 @@ fn counts_by_cause_add_up_to_the_total() {
         partitions: true,
         pauses: true,
         one_off_fault: false,
+        stands_for_long_term: false,
     };
     run.traffic.wait_times = Some(WaitTimes::default());
     run.outcome.wrong_opinions_by_cause = [1, 2, 4, 8, 16, 32, 64, 128];

@@ -1,6 +1,7 @@
 //! Several results side by side: the scenarios of a comparison, or the settings of a sweep.
 
 mod charts;
+mod clients;
 mod tables;
 
 use super::Summary;
@@ -13,8 +14,10 @@ use crate::report::chart::NumberAxis;
 use crate::statistics::{Bounds, Estimate};
 use crate::units::numbers::{byte_rate, counted, how_often, short_duration, short_number, sort_by_number};
 
+pub(super) use clients::FAILED_PER_MONTH;
+
 /// The metrics that are shown of each alternative.
-const MAIN_METRICS: [Metric; 14] = [
+const MAIN_METRICS: [Metric; 22] = [
     Metric::FollowedNodes,
     Metric::Detected,
     Metric::Undetected,
@@ -29,6 +32,24 @@ const MAIN_METRICS: [Metric; 14] = [
     Metric::StuckDown,
     MESSAGES.metric,
     BYTES.metric,
+    Metric::Failovers,
+    Metric::UnfinishedFailovers,
+    Metric::FailoverMean,
+    FAILED_PER_MONTH.metric,
+    Metric::FailedRequestsPerMonthCrash,
+    Metric::FailedRequestsPerMonthPause,
+    Metric::FailedRequestsPerMonthFalsePositive,
+    Metric::FailedRequestsPerMonthOverload,
+];
+
+/// The sums that are shown per run.
+const SUMS_PER_RUN: [Metric; 6] = [
+    Metric::FailedRequests,
+    Metric::FailedRequestsCrash,
+    Metric::FailedRequestsPause,
+    Metric::FailedRequestsFalsePositive,
+    Metric::FailedRequestsOverload,
+    Metric::ConflictingWrites,
 ];
 
 /// The part of a summary that is shown. A sweep keeps it for thousands of cells.
@@ -36,21 +57,28 @@ pub(super) struct MainMetrics {
     replications: u32,
     has_estimated_faults: bool,
     has_too_short_timeout: bool,
-    estimates: [Option<Estimate>; MAIN_METRICS.len()],
+    estimates: Vec<(Metric, Estimate)>,
 }
 
 impl MainMetrics {
     pub(super) fn of(summary: &Summary) -> MainMetrics {
+        let shown = MAIN_METRICS.map(|metric| Some((metric, shown_estimate(summary, metric)?)));
+        let per_run =
+            |metric| Some((metric, summary.estimate(metric)?.scaled(1.0 / f64::from(summary.replications))));
         MainMetrics {
             replications: summary.replications,
             has_estimated_faults: summary.has_estimated_faults,
             has_too_short_timeout: summary.has_too_short_timeout,
-            estimates: MAIN_METRICS.map(|metric| shown_estimate(summary, metric)),
+            estimates: shown.into_iter().chain(SUMS_PER_RUN.map(per_run)).flatten().collect(),
         }
     }
 
     fn estimate(&self, metric: Metric) -> Option<Estimate> {
-        self.estimates[MAIN_METRICS.iter().position(|main| *main == metric).expect("it is a main metric")]
+        debug_assert!(
+            MAIN_METRICS.contains(&metric) || SUMS_PER_RUN.contains(&metric),
+            "{metric:?} is not kept"
+        );
+        self.estimates.iter().find(|(kept, _)| *kept == metric).map(|(_, estimate)| *estimate)
     }
 
     fn value(&self, metric: Metric) -> Option<f64> {
@@ -143,8 +171,12 @@ impl Alternatives<'_> {
         let too_short = self.matching(|metrics| metrics.has_too_short_timeout);
         let usable = self.matching(|metrics| !metrics.has_too_short_timeout);
         let start = if undetected.is_some() || !too_short.is_empty() { "In the other cases, a" } else { "A" };
+        let stuck = warning(Metric::StuckDown, "Living nodes stay marked down");
+        if self.is_about_failed_requests() {
+            return self.fewest_failed_sentences().into_iter().chain(stuck).collect::<Vec<_>>().join(" ");
+        }
         let sentences = [
-            warning(Metric::StuckDown, "Living nodes stay marked down"),
+            stuck,
             undetected,
             (!too_short.is_empty())
                 .then(|| format!("The timeout is too short for the interval ({}).", self.names(&too_short))),
@@ -152,9 +184,15 @@ impl Alternatives<'_> {
                 .map(|range| format!("{start} crash is detected on average after {range}.")),
             self.false_positive_sentence(),
             self.all.iter().any(|one| one.metrics.has_estimated_faults).then(|| ESTIMATED.to_owned()),
-            self.range(BYTES, byte_rate).map(|range| format!("The cost is {range}.")),
         ];
-        sentences.into_iter().flatten().collect::<Vec<_>>().join(" ")
+        let cost = self.range(BYTES, byte_rate).map(|range| format!("The cost is {range}."));
+        sentences
+            .into_iter()
+            .flatten()
+            .chain(self.failover_sentences())
+            .chain(cost)
+            .collect::<Vec<_>>()
+            .join(" ")
     }
 
     fn false_positive_sentence(&self) -> Option<String> {

@@ -3,6 +3,7 @@
 mod answer;
 pub(super) mod chart_data;
 mod charts;
+mod clients;
 mod distribution;
 mod facts;
 pub(super) mod files;
@@ -74,7 +75,8 @@ impl RunReport<'_> {
         overview.extend(few_runs_note(self.summary.replications));
         Report {
             title: self.scenario.name.clone(),
-            question: question.text().to_owned(),
+            question: if self.is_about_clients() { "What do clients experience?" } else { question.text() }
+                .to_owned(),
             answer: self.answer(question),
             setup: cluster_text(self.scenario),
             overview,

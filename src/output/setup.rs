@@ -28,6 +28,7 @@ pub(super) fn cluster_text(scenario: &Scenario) -> String {
         ("hierarchical", _) => format!("{heartbeats} to the coordinator of their region"),
         ("gossip", _) => format!("{nodes} gossip {every}"),
         ("swim", _) => format!("{nodes} each probe another node {every}"),
+        ("lease", _) => format!("One of {nodes} holds a lease, and renews it {every}"),
         ("leader", _) => format!("The leader of {nodes} sends a heartbeat {every}"),
         (_, DetectionModel::Observers { observers, .. }) if scenario.topology_properties().polls_subjects => {
             format!("{nodes} {are} probed {every} by {} each", counted(observers.into(), "observer"))
@@ -97,6 +98,7 @@ fn rule_text(scenario: &Scenario) -> String {
         Some(delay) => {
             format!("A node is suspected {when}, and declared dead {} later{agreement}", span_text(delay))
         }
+        None if scenario.topology.kind() == "lease" => format!("The lease expires {when}"),
         None => format!("A node is declared dead {when}{agreement}"),
     }
 }
@@ -114,6 +116,7 @@ pub(super) fn conditions_text(scenario: &Scenario) -> String {
     for fault in scenario.own_faults() {
         let name = match fault.kind() {
             "crash" => "crashes",
+            "hang" => "hung nodes",
             "pause" => "pauses",
             "partition" => "partitions",
             "slow" => "slow nodes",

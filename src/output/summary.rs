@@ -126,7 +126,7 @@ fn value_cell(estimate: Option<Estimate>) -> String {
 }
 
 /// The metrics that are written without `--all-columns`.
-const MAIN_METRICS: [Metric; 10] = [
+const MAIN_METRICS: [Metric; 19] = [
     Metric::Crashes,
     Metric::Undetected,
     Metric::DetectionMean,
@@ -137,15 +137,26 @@ const MAIN_METRICS: [Metric; 10] = [
     Metric::MessagesPerSecond,
     Metric::BytesPerSecond,
     Metric::FollowedNodes,
+    Metric::Restarts,
+    Metric::FailoverMean,
+    Metric::FailedRequests,
+    Metric::Availability,
+    Metric::FailedRequestsPerMonth,
+    Metric::FailedRequestsPerMonthCrash,
+    Metric::FailedRequestsPerMonthPause,
+    Metric::FailedRequestsPerMonthFalsePositive,
+    Metric::FailedRequestsPerMonthOverload,
 ];
 
 /// Columns that are added if a count is not zero, with this count. The main columns alone would mislead then.
-const CONDITIONAL_COLUMNS: [(Metric, Metric); 5] = [
+const CONDITIONAL_COLUMNS: [(Metric, Metric); 7] = [
     (Metric::DetectedMean, Metric::Undetected),
     (Metric::StuckDown, Metric::StuckDown),
     (Metric::Leaderless, Metric::Leaderless),
     (Metric::TwoLeaders, Metric::TwoLeaders),
     (Metric::SplitBrain, Metric::SplitBrain),
+    (Metric::UnfinishedFailovers, Metric::UnfinishedFailovers),
+    (Metric::ConflictingWrites, Metric::ConflictingWrites),
 ];
 
 /// Chooses the columns that CSV has of a table of metrics. It must see all rows.

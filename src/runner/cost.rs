@@ -179,7 +179,7 @@ fn cost_of_member(scenario: &Scenario) -> Cost {
     }
     let cluster = scenario.cluster();
     let members = f64::from(cluster.members);
-    let (crashes, others): (Vec<_>, Vec<_>) = scenario.faults.iter().partition(|fault| fault.is_crash());
+    let (crashes, others): (Vec<_>, Vec<_>) = scenario.faults.iter().partition(|fault| fault.is_failure());
     let events = |fault: &&FaultConfig| fault.implementation().expected_events(&cluster, scenario.duration);
     let followed = crashes.iter().map(events).sum::<f64>() / 2.0
         + FollowedMembers::expected_sample(
@@ -197,7 +197,8 @@ fn fast_path_saving(scenario: &Scenario, messages_per_round: f64) -> f64 {
     const WITHOUT_LOSS: f64 = 0.8;
     /// What an interruption of the fast path costs, in rounds of the event queue.
     const COST_OF_LOSS: f64 = 5.0;
-    if !scenario.topology_properties().has_exchanges || !scenario.network.to_network().is_stable() {
+    let has_exchanges = scenario.topology_properties().has_exchanges && scenario.restart_policy().is_none();
+    if !has_exchanges || !scenario.network.to_network().is_stable() {
         return 0.0;
     }
     (WITHOUT_LOSS - COST_OF_LOSS * scenario.network.default.loss * messages_per_round).max(0.0)

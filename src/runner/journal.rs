@@ -18,7 +18,7 @@ use crate::metrics::RunRecord;
 use crate::scenario::Scenario;
 
 /// The version of the file format: blocks, header and records.
-const FORMAT: u32 = 6;
+const FORMAT: u32 = 7;
 /// A file starts with this text and the version.
 const MAGIC: &str = "hbsim records, format ";
 

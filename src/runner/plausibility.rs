@@ -1,5 +1,6 @@
 //! Checks a record from a file. Anybody can calculate a checksum, so it does not prove that hbsim wrote the record.
 
+use crate::clients::ClientOutcome;
 use crate::engine::cluster::NodeId;
 use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::run_outcome::{CrashRecord, Outcome, WrongOpinion};
@@ -34,6 +35,7 @@ pub fn is_plausible(record: &RunRecord, scenario: &Scenario) -> bool {
                     .iter()
                     .all(|one| (0.0..1e40).contains(one))
         })
+        && record.clients.as_deref().is_none_or(is_plausible_for_clients)
         && is_plausible_traffic(&record.traffic)
 }
 
@@ -52,13 +54,29 @@ fn is_plausible_opinion(opinion: &WrongOpinion, end: Time) -> bool {
 }
 
 fn has_plausible_counts(outcome: &Outcome) -> bool {
-    let leadership = outcome.leadership.unwrap_or_default();
+    let (leadership, restarts) =
+        (outcome.leadership.unwrap_or_default(), outcome.restarts.unwrap_or_default());
     are_counts(&outcome.wrong_opinions_by_cause)
         && are_counts(&outcome.false_suspicions_by_cause)
         && are_counts(&[outcome.false_positives, outcome.stuck_down, outcome.flaps])
         && are_counts(&[leadership.elections, leadership.unnecessary_elections])
+        && are_counts(&[restarts.count, restarts.unnecessary, restarts.repeated])
         && outcome.wrong_opinions_ended <= outcome.wrong_opinions_total()
         && outcome.wrong_opinions.len() as u64 <= outcome.wrong_opinions_total()
+}
+
+fn is_plausible_for_clients(clients: &ClientOutcome) -> bool {
+    let ClientOutcome { requests, retried, conflicting_writes, rejected_writes, .. } = *clients;
+    let sums = [
+        requests,
+        retried,
+        conflicting_writes,
+        rejected_writes,
+        clients.failover_s,
+        clients.longest_failover_s,
+    ];
+    sums.iter().chain(&clients.failed).all(|sum| (0.0..1e40).contains(sum))
+        && are_counts(&[clients.failovers, clients.unfinished_failovers])
 }
 
 fn is_plausible_traffic(traffic: &MessageCounts) -> bool {

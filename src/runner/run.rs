@@ -38,13 +38,14 @@ impl ScenarioRunner<'_> {
         control: &RunControl,
     ) -> Option<EngineOutput> {
         let detectors = [monitoring_policy(self.scenario, self.scenario.detector.kind.detector())];
-        self.simulate_with(&detectors, run, event_filter, control)?.pop()
+        self.simulate_with(&detectors, self.scenario.clients.is_some(), run, event_filter, control)?.pop()
     }
 
     /// Simulates a run, and returns the result of each detector.
     fn simulate_with(
         &self,
         detectors: &[MonitoringPolicy<AnyDetector<'_>>],
+        keeps_history: bool,
         run: u32,
         event_filter: Option<EventFilter>,
         control: &RunControl,
@@ -66,6 +67,8 @@ impl ScenarioRunner<'_> {
             end,
             counts_by_second: self.by_second,
             event_filter,
+            keeps_history,
+            restart: scenario.restart_policy(),
         };
         scenario.topology.visit(Simulate { run: &setup, detectors, control })
     }
@@ -102,7 +105,8 @@ pub fn run_together(
         .iter()
         .map(|scenario| monitoring_policy(scenario, detector.unwrap_or(scenario.detector.kind.detector())))
         .collect();
-    let results = runner.simulate_with(&detectors, run, None, control)?;
+    let has_clients = scenarios.iter().any(|scenario| scenario.clients.is_some());
+    let results = runner.simulate_with(&detectors, has_clients, run, None, control)?;
     let records = scenarios.iter().zip(results);
     Some(records.map(|(scenario, result)| to_record(scenario, run, result)).collect())
 }
@@ -147,8 +151,12 @@ fn to_record(scenario: &Scenario, run: u32, result: EngineOutput) -> RunRecord {
         partitions: has_fault("partition", ReplayKind::Outage),
         pauses: has_fault("pause", ReplayKind::Pause),
         one_off_fault: scenario.has_one_off_fault(),
+        stands_for_long_term: scenario.clients.is_some() && scenario.shows_long_term(),
     };
-    RunRecord::new(run, result, counted_time, scenario.cluster().nodes(), possible)
+    let measured = Time::ZERO + scenario.warmup..Time::ZERO + scenario.duration;
+    let clients = scenario.clients.zip(result.history.as_ref());
+    let clients = clients.map(|(clients, history)| Box::new(clients.outcome(history, measured)));
+    RunRecord { clients, ..RunRecord::new(run, result, counted_time, scenario.cluster().nodes(), possible) }
 }
 
 /// The detection settings of a scenario with its detector.

@@ -132,6 +132,16 @@ impl Scenario {
             || periods.any(|period| period >= self.duration.max(Span::from_secs(86_400)))
     }
 
+    /// Whether the runs stand for the long term: each fault has a rate, and they contain it at least ten times.
+    pub(crate) fn shows_long_term(&self) -> bool {
+        let is_common = |fault: &FaultConfig| {
+            let starts = fault.implementation().expected_events(&self.cluster(), self.duration) / 2.0;
+            fault.has_rate() && starts * f64::from(self.replications) >= 10.0
+        };
+        let is_permanent = |fault: &FaultConfig| fault.as_permanent(self.warmup..self.duration).is_some();
+        self.faults.iter().all(|fault| is_common(fault) || is_permanent(fault))
+    }
+
     /// The words with which results name the conditions: `on a quiet network`.
     pub(crate) fn conditions_text(&self) -> String {
         /// Without conditions, a network is quiet if nothing is lost and 999 of 1000 messages are faster than this.
@@ -146,7 +156,7 @@ impl Scenario {
             None => delivery.can_lose_messages() || delivery.latency.tail(QUIET_SECONDS) > 0.001,
         };
         let has_faults =
-            self.own_faults().iter().any(|fault| !fault.is_crash() && !self.has_no_effect(fault));
+            self.own_faults().iter().any(|fault| !fault.is_failure() && !self.has_no_effect(fault));
         let own = match (self.network.deliveries().any(is_own), has_faults) {
             (true, true) => "network and faults",
             (true, false) => "network",

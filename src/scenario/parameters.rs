@@ -257,11 +257,6 @@ pub(super) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
     let values = Values::of(&parameters);
     let origin_in =
         |formula: &Formula| formula.paths.iter().find_map(|path| origins.get(&path.steps.join(".")));
-    for rule in rules.iter().filter(|rule| rule.applies_to(&values)) {
-        if let Some((origin, error)) = origin_in(&rule.when).zip(rule.error.as_ref()) {
-            diagnostics.add(origin, &error.0, Some("change one of these parameters".to_owned()));
-        }
-    }
     let mut set = |key: &str, value: FormulaValue, origin: &SourceLocation| {
         let inserted = parse_path(key).and_then(|steps| match original.root().get(&steps) {
             // A key on the command line takes precedence.
@@ -283,6 +278,16 @@ pub(super) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
                     diagnostics.add(origin, format!("{} cannot be calculated", printable(key)), None)
                 }
             }
+        }
+    }
+    // A parameter can follow another one.
+    for parameter in parameters.iter_mut().filter(|parameter| !origins.contains_key(&parameter.name)) {
+        parameter.value = parameter.value_in(&document);
+    }
+    let values = Values::of(&parameters);
+    for rule in rules.iter().filter(|rule| rule.applies_to(&values)) {
+        if let Some((origin, error)) = origin_in(&rule.when).zip(rule.error.as_ref()) {
+            diagnostics.add(origin, &error.0, Some("change one of these parameters".to_owned()));
         }
     }
     if diagnostics.count() == 0 { Ok(Cow::Owned(document)) } else { Err(original.error(diagnostics)) }

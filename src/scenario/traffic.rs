@@ -1,4 +1,4 @@
-//! Finds scenarios with the same traffic. They differ only in failure detection, so one simulation serves them all.
+//! Finds scenarios with the same traffic. They differ only in failure detection and clients, so one simulation serves them all.
 
 use super::{Scenario, VerdictConfig};
 use crate::detectors::DetectorConfig;
@@ -7,7 +7,7 @@ impl Scenario {
     /// A text that is equal for two scenarios if and only if they have the same traffic. `None` if the traffic depends on
     /// verdicts.
     pub(crate) fn traffic_key(&self) -> Option<String> {
-        if self.topology_properties().reacts_to_verdicts {
+        if self.topology_properties().reacts_to_verdicts || self.restart_policy().is_some() {
             return None;
         }
         let without_detection = Scenario {
@@ -18,6 +18,8 @@ impl Scenario {
             evidence: String::new(),
             detector: DetectorConfig::disabled(),
             verdict: VerdictConfig { policy: None },
+            actions: None,
+            clients: None,
             expectations: Vec::new(),
             parameters: Vec::new(),
             rules: Vec::new(),

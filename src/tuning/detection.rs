@@ -7,7 +7,7 @@ use crate::engine::traits::Latency;
 use crate::error::Error;
 use crate::faults::FaultConfig;
 use crate::latencies::LatencyDistribution;
-use crate::metrics::{CrashDuration, DetectedBy, RunRecord, Statistic};
+use crate::metrics::{CrashDuration, DetectedBy, Estimates, Metric, RunRecord, Statistic};
 use crate::scenario::Scenario;
 use crate::statistics::{self, Bounds, observations_to_bound};
 use crate::theory::{Prediction, Watch};
@@ -25,6 +25,8 @@ pub(crate) struct Detection {
     pub crashes: usize,
     /// The share of them that was never detected.
     pub undetected: f64,
+    /// The mean time until requests succeed again, if there are clients. It is infinite if they never do.
+    pub failover: Option<f64>,
 }
 
 /// Simulates enough crashes to judge a goal.
@@ -120,7 +122,7 @@ fn crash_experiment(scenario: &Scenario, goal: &DetectionGoal, needed: u64, expe
     let members = simulated_members(scenario);
     // How long a crash and the rest after it last, in detection times. Split votes delay a new leader.
     let (nodes, rounds, length, rest) = match topology.detection {
-        DetectionModel::ElectionTimeout { .. } => {
+        _ if scenario.topology_properties().elects_leader => {
             // The time is very random, so more crashes are simulated where they are cheap.
             let factor = 400.0 / f64::from(members) / Watch::of(scenario).heartbeats.max(10.0);
             ("leader".to_owned(), needed * (factor as u64).max(1), 3.0, 1.0)
@@ -140,7 +142,9 @@ fn crash_experiment(scenario: &Scenario, goal: &DetectionGoal, needed: u64, expe
             (format!("random:{at_once}"), needed.div_ceil(at_once), 1.5, rest)
         }
     };
-    let (length, rest) = (length * expected, rest * expected);
+    // A crash that ended by itself would shorten the failover.
+    let failover = scenario.clients.map_or(0.0, |clients| expected + clients.delay_after_verdict().seconds());
+    let (length, rest) = ((length * expected).max(failover), rest * expected);
     let mut changes = Vec::from_iter(
         (members < scenario.cluster().members).then(|| format!("cluster={{nodes={members}}}")),
     );
@@ -179,6 +183,10 @@ impl Detection {
                 &runs.iter().map(|run| (run.iter().sum(), run.len() as f64)).collect::<Vec<_>>(),
             ),
         };
-        Detection { time: estimate.into(), crashes: all.len(), undetected }
+        let failover = records
+            .first()
+            .and_then(|run| run.clients.as_ref())
+            .map(|_| Estimates::of(records).value(Metric::FailoverMean).unwrap_or(f64::INFINITY));
+        Detection { time: estimate.into(), crashes: all.len(), undetected, failover }
     }
 }

@@ -25,6 +25,11 @@ impl Frequency {
     /// A rate of zero.
     pub(crate) const NONE: Frequency = Frequency { count: 0.0, unit: 0 };
 
+    /// The events per second.
+    pub(crate) fn per_second(self) -> f64 {
+        self.count / UNITS[self.unit].2.seconds()
+    }
+
     /// The time between two events, rounded to the nearest nanosecond. `None` if the rate is zero.
     pub(crate) fn interval(self) -> Option<Span> {
         let (_, _, unit) = UNITS[self.unit];

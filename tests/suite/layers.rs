@@ -73,7 +73,7 @@ fn each_layer_keeps_to_its_job() {
         ("commands", &["std::fs", "File::", "Instant", "SystemTime", "stdout", "stderr"]),
         ("cli", &["Runner", "Plan", "engine::simulation", "crate::output"]),
     ] {
-        for (file, code) in sources().iter().filter(|(file, _)| file.starts_with(module)) {
+        for (file, code) in sources().iter().filter(|(file, _)| file.split('/').next() == Some(module)) {
             assert_eq!(forbidden.iter().find(|name| code.contains(*name)), None, "src/{file}.rs");
         }
     }

@@ -3,6 +3,7 @@
 mod bad_input;
 mod causes;
 mod choices;
+mod clients;
 mod command_line;
 #[cfg(unix)]
 mod contributing;

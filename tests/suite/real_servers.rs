@@ -1,6 +1,7 @@
 //! The presets, compared with stored samples of the real servers. `tests/real-servers/README.md` describes the samples.
 
 mod agreement;
+mod clients;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -35,6 +36,9 @@ struct Preset {
 struct Setting {
     #[serde(default)]
     set: Vec<String>,
+    /// Further values for clients that get no reply.
+    #[serde(default)]
+    without_reply: Vec<String>,
     lines: Option<Vec<String>>,
     tune: Option<String>,
 }
@@ -46,8 +50,13 @@ struct Sample {
     fault: String,
     length_s: f64,
     dead_s: Option<f64>,
+    first_s: Option<f64>,
     all_s: Option<f64>,
     other_s: Option<f64>,
+    failover_s: Option<f64>,
+    failed: Option<f64>,
+    slow: Option<f64>,
+    lost_writes: Option<f64>,
     stall_s: f64,
 }
 
@@ -83,6 +92,10 @@ impl Experiment<'_> {
         scenario(self.name, &[]).topology_properties().elects_leader
     }
 
+    fn has_lease(&self) -> bool {
+        scenario(self.name, &[]).topology.kind() == "lease"
+    }
+
     /// The keys of the fault, without its time.
     fn fault(&self) -> String {
         let Sample { fault, length_s, .. } = &self.samples[0];
@@ -92,6 +105,9 @@ impl Experiment<'_> {
             None => (if self.has_leader() { "leader" } else { "n0" }, fault.as_str()),
         };
         match kind {
+            "kill" if *length_s > 0.0 => {
+                format!("kind='crash', nodes='{nodes}', connections='refused', for='{length_s}s'")
+            }
             "kill" => format!("kind='crash', nodes='{nodes}', connections='refused'"),
             "outage" if *length_s == 0.0 => format!("kind='crash', nodes='{nodes}'"),
             "outage" => format!("kind='partition', isolate='{nodes}', for='{length_s}s'"),
@@ -103,13 +119,15 @@ impl Experiment<'_> {
         }
     }
 
-    fn simulate(&self) -> Vec<RunRecord> {
-        let (Preset { nodes, runs, warmup_s, aftermath_s, settings, .. }, sample) =
-            (self.preset, &self.samples[0]);
+    /// The scenario of its trials, with further changes.
+    fn scenario(&self, changes: &[String]) -> Scenario {
+        let (Preset { nodes, warmup_s, aftermath_s, settings, .. }, sample) = (self.preset, &self.samples[0]);
         let (earliest, latest) = (warmup_s + 1.0, warmup_s + 8.0);
         let observed = match sample.dead_s {
             Some(detection) if sample.length_s == 0.0 => 2.0 * detection.ceil() + 3.0 * aftermath_s,
-            _ if sample.fault.starts_with("observer") => sample.length_s + 35.0,
+            _ if sample.fault.starts_with("observer") || sample.failover_s.is_some() => {
+                sample.length_s + 35.0
+            }
             _ => sample.length_s + aftermath_s,
         };
         let experiment = [
@@ -118,10 +136,14 @@ impl Experiment<'_> {
             format!("duration={}s", (latest + observed).ceil()),
             format!("faults=[{{ {}, at={{ between=['{earliest}s', '{latest}s'] }} }}]", self.fault()),
         ];
-        let scenario = scenario(self.name, &[&settings[&sample.setting].set[..], &experiment].concat());
+        scenario(self.name, &[&experiment, &settings[&sample.setting].set[..], changes].concat())
+    }
+
+    fn simulate(&self) -> Vec<RunRecord> {
+        let scenario = self.scenario(&[]);
         let (runner, control) =
             (ScenarioRunner { scenario: &scenario, by_second: false }, RunControl::default());
-        (0..*runs).map(|run| runner.run(run, &control).expect("nothing stops it")).collect()
+        (0..self.preset.runs).map(|run| runner.run(run, &control).expect("nothing stops it")).collect()
     }
 
     fn real(&self, column: fn(&Sample) -> Option<f64>) -> Vec<f64> {
@@ -158,6 +180,12 @@ impl Experiment<'_> {
         };
         let of_node = |number| with_opinion_about(&|node| node == NodeId(number));
         let (fault, nodes) = (&self.samples[0].fault, self.preset.nodes);
+        if self.has_lease() {
+            // A holder that gives up has lost its lease, even if the trial ends before another node takes it.
+            let lost = self.real(|sample| sample.first_s.or(sample.dead_s)).len();
+            let simulated = share(&|run| run.outcome.false_positives > 0);
+            return vec![("share", agreement::shares(lost, self.samples.len(), simulated))];
+        }
         let simulated = if self.has_leader() {
             // No selector names a follower. In some runs, the observer is the leader itself.
             let is_leader = if fault.starts_with("observer") { 1.0 / f64::from(nodes) } else { 0.0 };
@@ -183,9 +211,13 @@ impl Experiment<'_> {
 }
 
 /// The experiments of a preset, by titles such as `etcd-raft default pause 0.9s`.
-fn experiments<'a>(name: &'a str, preset: &'a Preset) -> BTreeMap<String, Experiment<'a>> {
+fn experiments<'a>(
+    name: &'a str,
+    preset: &'a Preset,
+    samples: Vec<Sample>,
+) -> BTreeMap<String, Experiment<'a>> {
     let mut experiments = BTreeMap::new();
-    for sample in samples_of(name).into_iter().filter(|sample| sample.stall_s <= MAX_STALL_S) {
+    for sample in samples.into_iter().filter(|sample| sample.stall_s <= MAX_STALL_S) {
         let title = format!("{name} {} {} {}s", sample.setting, sample.fault, sample.length_s);
         let entry = experiments.entry(title.trim_end_matches(" 0s").to_owned());
         entry.or_insert(Experiment { name, preset, samples: Vec::new() }).samples.push(sample);
@@ -198,7 +230,7 @@ fn presets_agree_with_the_samples_except_for_the_documented_differences() {
     let (mut table, mut differences) =
         ("experiment,metric,trials,real,simulated,agrees\n".to_owned(), BTreeSet::new());
     for (name, preset) in &presets() {
-        for (title, experiment) in experiments(name, preset) {
+        for (title, experiment) in experiments(name, preset, samples_of(name)) {
             let (runs, trials) = (experiment.simulate(), experiment.samples.len());
             let is_crash = experiment.samples[0].length_s == 0.0;
             let comparisons =
@@ -247,7 +279,7 @@ fn recommended_settings_keep_their_promises_on_real_servers() {
             assert_eq!(promise["set"], json!(set), "{command}");
             let goal = promise["detection"]["goal"].as_str().and_then(|goal| goal.rsplit(' ').next());
             let goal = goal.and_then(|limit| limit.parse::<Span>().ok()).expect("a goal").seconds();
-            for (title, Experiment { samples, .. }) in experiments(&name, &preset) {
+            for (title, Experiment { samples, .. }) in experiments(&name, &preset, samples_of(&name)) {
                 let Some(trial) = samples.first().filter(|trial| trial.setting == *setting) else { continue };
                 let holds = if trial.length_s == 0.0 {
                     // The goal is for the p99, so it is refuted only by clearly more than 1 % of the crashes.

@@ -62,6 +62,8 @@ const PLATFORMS: &[Row] = &[
         Cluster,
         Bounds(5.0, 7.5, 10.0),
     ),
+    // The lease was renewed 1 s before. A candidate sees that, and later its expiry, each after a part of its 2 to 4.4 s.
+    ("kubernetes-leader-election", &[], 100, Cluster, Mean(17.4)),
     ("docker-swarm", &[], 40, Cluster, Bounds(9.0, 12.541_667, 16.5)),
     ("docker-swarm-managers", &[], 80, First, Model(8.0, 11.8, 18.9)),
     ("aws-target", &[], 40, Cluster, Bounds(35.0, 50.0, 65.0)),
@@ -100,6 +102,7 @@ const COORDINATION: &[Row] = &[
     ("zookeeper-session", &[], 40, Cluster, Bounds(20.0, 26.0, 32.0)),
     ("zookeeper-quorum", &[], 20, First, Bounds(9.0, 9.5, 10.0)),
     ("etcd-lease", &[], 20, Cluster, Bounds(6.5, 8.5, 10.5)),
+    ("patroni", &[], 100, Cluster, Bounds(20.0, 25.25, 30.5)),
     ("etcd-raft", &[], 120, First, Model(0.8, 1.05, 1.8)),
     ("etcd-raft", &["cluster.nodes=3"], 120, First, Model(0.8, 1.18, 1.88)),
     ("raft-paper", &[], 40, First, Bounds(0.1, 0.155, 0.3)),

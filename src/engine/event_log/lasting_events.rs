@@ -13,6 +13,7 @@ use crate::units::time::Time;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum State {
     Paused(PauseScope),
+    Hung,
     ElectionRole,
     /// The opinion about this subject.
     Opinion(NodeId),
@@ -34,6 +35,7 @@ fn state_change(event: &Event) -> Option<(StateOfNode, bool)> {
         Event::FaultStarted(fault) | Event::FaultEnded(fault) => {
             let state = match &fault.effect {
                 FaultEffect::Crash { .. } => State::Crashed,
+                FaultEffect::Hang => State::Hung,
                 FaultEffect::Pause(pause) => State::Paused(pause.scope),
                 _ => State::OtherFault(fault.id),
             };

@@ -2,6 +2,7 @@
 
 use super::Scorer;
 use crate::engine::cluster::{NodeId, Pair};
+use crate::engine::history::Status;
 use crate::units::time::Time;
 
 /// A split brain: nodes that are up have marked each other down.
@@ -53,6 +54,7 @@ impl Scorer {
     fn is_mutual(&self, Pair { observer, subject }: Pair) -> bool {
         let both_up = !self.down[observer.index()] && !self.down[subject.index()];
         both_up
+            && observer != subject
             && self.subjects.get(&observer).is_some_and(|opinions| opinions.declared_by.contains(&subject))
     }
 
@@ -62,7 +64,8 @@ impl Scorer {
         let marked_down_by = opinions.declared_by.iter().filter(|observer| {
             self.subjects.get(observer).is_some_and(|opinions| opinions.declared_by.contains(&node))
         });
-        let pairs = marked_down_by.filter(|observer| !self.down[observer.index()]).count() as u64;
+        let is_other_and_up = |observer: &&NodeId| **observer != node && !self.down[observer.index()];
+        let pairs = marked_down_by.filter(is_other_and_up).count() as u64;
         self.add_split_brain_time(now);
         self.split_brain.pairs -= pairs;
     }
@@ -93,6 +96,8 @@ impl Scorer {
 
     /// The cluster marks a node down. If the node is up, this is a false positive.
     fn mark_down(&mut self, subject: NodeId, now: Time) {
+        self.record(subject, Status::MarkedDown, true, now);
+        self.add_verdict(subject);
         let opinions = self.subjects.entry(subject).or_default();
         opinions.declared_since = now;
         if let Some(crash) = self.open_crashes.get_mut(&subject) {
@@ -110,7 +115,13 @@ impl Scorer {
         self.outcome.false_positives += self.followed.weight_of(subject);
     }
 
+    /// Whether the cluster has marked a node down.
+    pub(crate) fn is_marked_down(&self, node: NodeId) -> bool {
+        self.subjects.get(&node).is_some_and(|opinions| !opinions.declared_by.is_empty())
+    }
+
     fn mark_up(&mut self, subject: NodeId, now: Time) {
+        self.record(subject, Status::MarkedDown, false, now);
         if let Some(crash) = self.open_crashes.get_mut(&subject) {
             crash.marked_up(now);
         }

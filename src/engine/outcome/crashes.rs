@@ -1,4 +1,4 @@
-//! Crashes and restarts, and when observers detected them.
+//! Crashes, hangs and restarts, and when observers detected them.
 
 use std::collections::BTreeMap;
 
@@ -16,6 +16,8 @@ use crate::units::time::{Span, Time};
 pub(super) struct OpenCrash {
     /// `declared` is set as soon as it is final.
     record: CrashRecord,
+    /// Whether an action has killed a node that worked. Such a crash does not count.
+    is_mistake: bool,
     /// Detections up to this time are final.
     final_until: Option<Time>,
     /// Final detections that their observers have forgotten.
@@ -34,9 +36,10 @@ struct Detection {
 }
 
 impl OpenCrash {
-    fn new(record: CrashRecord) -> OpenCrash {
+    fn new(record: CrashRecord, is_mistake: bool) -> OpenCrash {
         OpenCrash {
             record,
+            is_mistake,
             final_until: None,
             forgotten: BTreeMap::new(),
             marked_up_since: None,
@@ -74,7 +77,7 @@ impl Scorer {
             self.keep_detection_by(pair, now);
             // Its correct opinions stay. A wrong one also stays if no other observer is left to correct it.
             let is_last = self.observer_counts.get(subject.index()).is_some_and(|observers| *observers <= 1);
-            if !self.down[subject.index()] && !is_last {
+            if !self.has_failed(subject) && !is_last {
                 self.drop_opinion(pair, now);
             }
         }
@@ -83,9 +86,19 @@ impl Scorer {
         }
         self.subjects_up -= 1;
         self.unwatched_up -= u32::from(self.is_unwatched(node));
-        let mut already_declared = false;
+        self.node_failed(node, now);
+    }
+
+    /// A node crashes or begins to hang. If it hangs already, that failure continues.
+    pub(crate) fn node_failed(&mut self, node: NodeId, now: Time) {
+        if !self.counts(node) || self.open_crashes.contains_key(&node) {
+            return;
+        }
+        let already_declared = self.is_marked_down(node);
+        if already_declared {
+            self.add_verdict(node);
+        }
         if let Some(opinions) = self.subjects.get(&node) {
-            already_declared = !opinions.declared_by.is_empty();
             let wrong_observers: Vec<NodeId> = opinions.wrong_opinions.keys().copied().collect();
             for observer in wrong_observers {
                 self.end_wrong_opinion(
@@ -106,7 +119,7 @@ impl Scorer {
             all_detected: None,
             declared: None,
         };
-        self.open_crashes.insert(node, OpenCrash::new(crash));
+        self.open_crashes.insert(node, OpenCrash::new(crash, self.killed.contains_key(&node)));
     }
 
     /// A node restarts, and with it `pairs` pairs, as in [`Scorer::node_crashed`]. `observers` are those that
@@ -117,17 +130,22 @@ impl Scorer {
         self.reset_opinions_of(node, now);
         self.down[node.index()] = false;
         self.restarted.insert(node, now);
+        self.end_restart(node, now);
         if !self.counts(node) {
             return;
         }
         self.subjects_up += 1;
         self.unwatched_up += u32::from(self.is_unwatched(node));
-        if let Some(mut crash) = self.open_crashes.remove(&node) {
-            crash.record.restarted = Some(now);
-            self.close_crash(crash, observers, now);
-            if let Some(opinions) = self.subjects.get_mut(&node) {
-                opinions.watched_since.clear();
-            }
+        self.node_recovered(node, observers, now);
+    }
+
+    /// A node works again, after a crash or a hang.
+    pub(crate) fn node_recovered(&mut self, node: NodeId, observers: &[NodeId], now: Time) {
+        let Some(mut crash) = self.open_crashes.remove(&node) else { return };
+        crash.record.restarted = Some(now);
+        self.close_crash(crash, observers, now);
+        if let Some(opinions) = self.subjects.get_mut(&node) {
+            opinions.watched_since.clear();
         }
         if !self.is_unwatched(node) {
             let observers =
@@ -145,7 +163,7 @@ impl Scorer {
         }
     }
 
-    /// The nodes that are down.
+    /// The nodes that are down or hang.
     pub(crate) fn open_crashes(&self) -> Vec<NodeId> {
         self.open_crashes.keys().copied().collect()
     }
@@ -215,7 +233,7 @@ impl Scorer {
 
     pub(super) fn close_crash(&mut self, mut open: OpenCrash, observers: &[NodeId], now: Time) {
         let mut crash = open.record;
-        if crash.at < self.count_from {
+        if crash.at < self.count_from || open.is_mistake {
             return;
         }
         let not_before_crash = |time: Time| time.max(crash.at);

@@ -259,6 +259,8 @@ pub struct Outcome {
     pub unmonitored_nanos: Option<u128>,
     /// Results about leaders; `None` if nodes do not elect one.
     pub leadership: Option<Leadership>,
+    /// `None` if no action restarts nodes.
+    pub restarts: Option<Restarts>,
     /// Set if the counts and times of living nodes are estimates from a sample of them.
     pub sample: Option<SampleOfMembers>,
     /// A hash of all results, including wrong opinions that are not recorded in detail.
@@ -289,6 +291,19 @@ pub struct Leadership {
     pub elections: u64,
     /// How many of them were started although a leader was up.
     pub unnecessary_elections: u64,
+}
+
+/// The restarts that verdicts have caused in one run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct Restarts {
+    /// Their number.
+    pub count: u64,
+    /// Those of nodes that worked.
+    pub unnecessary: u64,
+    /// Those of nodes that had not returned from the previous one.
+    pub repeated: u64,
+    /// The time that they took, in nanoseconds.
+    pub downtime_nanos: u128,
 }
 
 impl WrongOpinion {
@@ -348,6 +363,10 @@ impl Outcome {
             digest.add_wide(leadership.two_leaders_nanos);
             digest.add(leadership.elections);
             digest.add(leadership.unnecessary_elections);
+        }
+        if let Some(Restarts { count, unnecessary, repeated, downtime_nanos }) = self.restarts {
+            [count, unnecessary, repeated].into_iter().for_each(|count| digest.add(count));
+            digest.add_wide(downtime_nanos);
         }
         self.digest = digest;
     }

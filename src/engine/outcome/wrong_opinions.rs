@@ -9,7 +9,7 @@ use crate::units::time::Time;
 impl Scorer {
     /// An observer suspects a subject.
     pub(crate) fn suspect(&mut self, pair: Pair, now: Time, evidence: SilenceEvidence) {
-        if self.counts(pair.subject) && !self.down[pair.subject.index()] && now >= self.count_from {
+        if self.counts(pair.subject) && !self.has_failed(pair.subject) && now >= self.count_from {
             let cause = self.cause(pair.subject, evidence);
             self.outcome.false_suspicions_by_cause[cause as usize] += self.followed.weight_of(pair.subject);
         }
@@ -40,7 +40,7 @@ impl Scorer {
         if self.authority == Authority::FirstObserver {
             self.declare_dead(pair, now);
         }
-        if self.down[pair.subject.index()] {
+        if self.has_failed(pair.subject) {
             return;
         }
         let cause = self.cause(pair.subject, evidence);

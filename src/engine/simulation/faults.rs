@@ -9,6 +9,7 @@ use super::state::SimulationState;
 use super::{EventLoop, EventOf, InFlight, ScheduledEvent};
 use crate::engine::cluster::NodeId;
 use crate::engine::event_log::{ActiveFault, Event, MessageStep};
+use crate::engine::history::Status;
 use crate::engine::monitoring::IndexPair;
 use crate::engine::network::tcp::DisconnectPolicy;
 use crate::engine::node_order::NodeIndex;
@@ -29,7 +30,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         }
     }
 
-    fn start_fault(&mut self, fault_id: u64, target: FaultTarget, effect: &'a FaultEffect) {
+    pub(super) fn start_fault(&mut self, fault_id: u64, target: FaultTarget, effect: &'a FaultEffect) {
         let state = &mut self.state;
         let node = match (target, state.detectors[0].scorer.leader()) {
             (FaultTarget::Node(node), _) | (FaultTarget::Leader, Some(node)) => Some(node),
@@ -53,15 +54,20 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 state.node_states[node_index.as_usize()].crash(*refuses_connections)
             }
             (FaultEffect::Pause(pause), Some(node_index)) => state.pause(node_index, fault_id, *pause),
+            (FaultEffect::Hang, Some(node_index)) => state.hang(node_index, fault_id),
             _ => true,
         };
         if !has_effect {
             return;
         }
         state.log(Event::FaultStarted(ActiveFault { id: fault_id, node, effect: effect.clone() }));
+        state.add_to_history(node, effect, true);
         match (effect, node.zip(node_index)) {
             (FaultEffect::Crash { refuses_connections }, Some((node, node_index))) => {
                 state.node_crashed(node, node_index, *refuses_connections)
+            }
+            (FaultEffect::Hang, Some((node, _))) => {
+                state.detectors.iter_mut().for_each(|detector| detector.scorer.node_failed(node, state.now))
             }
             (FaultEffect::SlowProcessing(distribution), Some((_, node_index))) => {
                 state.slow_down(node_index, fault_id, distribution)
@@ -75,9 +81,13 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             }
             (FaultEffect::Pause(_) | FaultEffect::Partition(_), _) | (_, None) => (),
         }
+        // A node that fails while it is marked down gets no new verdict.
+        if let Some(policy) = &state.run.restart {
+            self.schedule_restarts(policy);
+        }
     }
 
-    fn end_fault(&mut self, fault_id: u64) {
+    pub(super) fn end_fault(&mut self, fault_id: u64) {
         let state = &mut self.state;
         let Some((node, effect)) = state.active_faults.remove(&fault_id) else { return };
         let node_index = node.map(|node| state.node_order.index_of(node));
@@ -91,14 +101,36 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 paused_node = state.end_pause(node_index, fault_id, pause.scope);
                 paused_node.is_some()
             }
+            (FaultEffect::Hang, Some(node_index)) => {
+                paused_node = state.end_pause(node_index, fault_id, PauseScope::Application);
+                let hangs = state.hangs.entry(state.node_order.node_at(node_index)).or_default();
+                hangs.remove(&fault_id) && hangs.is_empty()
+            }
             _ => true,
         };
         if !has_ended {
             return;
         }
         state.log(Event::FaultEnded(ActiveFault { id: fault_id, node, effect: effect.clone() }));
+        state.add_to_history(node, effect, false);
         match (effect, node.zip(node_index)) {
             (FaultEffect::Crash { .. }, Some((node, node_index))) => self.node_restarted(node, node_index),
+            (FaultEffect::Hang, Some((node, node_index))) => {
+                let observers = state.observers_of(node);
+                for detector in &mut state.detectors {
+                    detector.scorer.node_recovered(node, &observers, state.now);
+                    // During the hang, a pause of the application may have begun or ended without any effect.
+                    detector.scorer.record(
+                        node,
+                        Status::Paused(PauseScope::Application),
+                        paused_node.is_none(),
+                        state.now,
+                    );
+                }
+                if let Some(paused_node) = paused_node {
+                    self.resume(node_index, PauseScope::Application, paused_node);
+                }
+            }
             (FaultEffect::Pause(pause), Some((_, node_index))) => paused_node
                 .into_iter()
                 .for_each(|paused_node| self.resume(node_index, pause.scope, paused_node)),
@@ -311,9 +343,53 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         }
         self.clear_receive_queue(node_index);
         self.clear_pauses(node_index);
+        self.hangs.remove(&node);
         if refuses_connections && self.run.network.connections.on_disconnect != DisconnectPolicy::Ignore {
             self.close_connections(node_index);
         }
+    }
+
+    /// A fault begins or ends. Clients do not notice slow nodes, slow clocks and degraded links.
+    fn add_to_history(&mut self, node: Option<NodeId>, effect: &FaultEffect, begins: bool) {
+        if !self.run.keeps_history {
+            return;
+        }
+        for scorer in self.detectors.iter_mut().map(|detector| &mut detector.scorer) {
+            match (effect, node) {
+                (&FaultEffect::Crash { refuses_connections }, Some(node)) => {
+                    let by_mistake = scorer.is_killed_by_mistake(node);
+                    scorer.history.iter_mut().for_each(|history| history.end_process(node, self.now));
+                    scorer.record(
+                        node,
+                        Status::Crashed { refuses_connections, by_mistake },
+                        begins,
+                        self.now,
+                    );
+                }
+                (FaultEffect::Hang, Some(node)) => scorer.record(node, Status::Hung, begins, self.now),
+                (FaultEffect::Pause(pause), Some(node)) => {
+                    scorer.record(node, Status::Paused(pause.scope), begins, self.now)
+                }
+                (FaultEffect::Partition(partition), _) => {
+                    for node in partition.cut_off(node) {
+                        scorer.record(node, Status::CutOff, begins, self.now);
+                    }
+                }
+                _ => (),
+            }
+        }
+    }
+
+    /// A hang starts. Returns true if the node worked.
+    fn hang(&mut self, node_index: NodeIndex, fault_id: u64) -> bool {
+        if !self.node_states[node_index.as_usize()].is_up() {
+            return false;
+        }
+        let pause = PauseEffect { scope: PauseScope::Application, receive_buffer: u32::MAX, on_resume: None };
+        self.pause(node_index, fault_id, pause);
+        let hangs = self.hangs.entry(self.node_order.node_at(node_index)).or_default();
+        hangs.insert(fault_id);
+        hangs.len() == 1
     }
 
     /// A paused node delays or skips something that it should do now.

@@ -58,7 +58,7 @@ impl<T: Topology, D: Detector> NodeContext<'_, '_, T, D> {
     fn log_opinion(&mut self, subject: NodeId, opinion: Opinion, reason: Option<SuspicionReason>) {
         let is_report = reason == Some(SuspicionReason::ReportedByOther);
         let reported_by = Some(self.sender.0).filter(|sender| is_report && *sender != self.me);
-        let is_down = self.state.detectors[0].scorer.is_down(subject);
+        let is_down = self.state.detectors[0].scorer.has_failed(subject);
         let change = OpinionChange::new(self.pair(subject), opinion, is_down);
         self.state.log(Event::OpinionChanged(OpinionChange { reported_by, ..change }));
     }

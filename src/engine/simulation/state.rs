@@ -1,6 +1,6 @@
 //! The state of a simulation, except what the nodes themselves remember.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::fast_path::FastPath;
@@ -57,6 +57,10 @@ pub(super) struct SimulationState<'a, T: Topology, D: Detector> {
     pub(super) clock_drifts: BTreeMap<NodeIndex, ByFault<f64>>,
     pub(super) paused_processes: PausedNodes<EventOf<T>>,
     pub(super) paused_applications: PausedNodes<EventOf<T>>,
+    /// The faults by which nodes hang.
+    pub(super) hangs: BTreeMap<NodeId, BTreeSet<u64>>,
+    /// When an action last killed a node, or will kill it.
+    pub(super) kill_times: BTreeMap<NodeId, Time>,
     /// At least one. All receive the same heartbeats.
     pub(super) detectors: Vec<FailureDetector<D>>,
     /// Whether any detector can have notifications.
@@ -116,7 +120,8 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         let cluster = run.cluster;
         let seconds = if run.counts_by_second { run.end.second() as usize + 1 } else { 0 };
         let allows_fast_path = properties.has_exchanges && run.network.is_stable();
-        let uses_fast_path = uses_fast_path && allows_fast_path && run.event_filter.is_none();
+        let uses_fast_path =
+            uses_fast_path && allows_fast_path && run.event_filter.is_none() && run.restart.is_none();
         let pairs: usize = detectors.iter().map(FailureDetector::pair_count).sum();
         let mut state = SimulationState {
             topology,
@@ -140,7 +145,10 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
             clock_drifts: BTreeMap::new(),
             paused_processes: PausedNodes::new(),
             paused_applications: PausedNodes::new(),
-            can_have_notifications: detectors.iter().any(FailureDetector::can_notify),
+            hangs: BTreeMap::new(),
+            kill_times: BTreeMap::new(),
+            can_have_notifications: run.restart.is_some()
+                || detectors.iter().any(FailureDetector::can_notify),
             prefetches: pairs * FailureDetector::<D>::BYTES_PER_PAIR > CACHE_BYTES,
             detectors,
             traffic: MessageCounts::new(topology.message_kinds(), seconds),

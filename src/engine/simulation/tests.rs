@@ -148,6 +148,8 @@ fn simulate_topology<T: Topology>(
         count_from: Time::ZERO,
         end: at(end),
         counts_by_second: end < 100,
+        keeps_history: false,
+        restart: None,
         event_filter: None,
     };
     simulate(topology, &run, &[policy], control)?.pop()

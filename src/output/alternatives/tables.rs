@@ -1,12 +1,15 @@
 //! Tables with a row for each alternative.
 
-use super::{Alternative, Alternatives, BYTES, Criterion, DETECTION, MESSAGES, PER_RUN, evenly_spaced};
+use super::{
+    Alternative, Alternatives, BYTES, Criterion, DETECTION, FAILED_PER_MONTH, MESSAGES, PER_RUN,
+    evenly_spaced,
+};
 use crate::metrics::Metric;
 use crate::output::charts::{format_estimate, is_bound, value_or_limit, with_margin};
 use crate::output::setup::few_runs_note;
 use crate::report::{Block, ReportTable, Section};
 use crate::statistics::Estimate;
-use crate::units::numbers::{format_number, short_duration, short_number};
+use crate::units::numbers::{format_number, short_duration, short_number, sort_by_number};
 
 /// The maximum number of rows below the answer, and in the details.
 const OVERVIEW_ROWS: usize = 12;
@@ -15,6 +18,27 @@ const DETAIL_ROWS: usize = 400;
 impl Alternatives<'_> {
     /// The table below the answer. Of many alternatives it shows the best trade-offs, or else a sample.
     pub(in crate::output) fn overview(&self) -> Vec<Block> {
+        let mut blocks = match self.is_about_failed_requests() {
+            true => self.fewest_failed_overview(),
+            false => self.trade_off_overview(),
+        };
+        blocks.extend(self.all.iter().find_map(|one| few_runs_note(one.metrics.replications)));
+        blocks
+    }
+
+    fn fewest_failed_overview(&self) -> Vec<Block> {
+        let mut shown = self.indices();
+        sort_by_number(&mut shown, |index| {
+            self.estimate(*index, FAILED_PER_MONTH).map_or(0.0, |failed| failed.value)
+        });
+        shown.truncate(OVERVIEW_ROWS);
+        shown.sort_unstable();
+        let note = format!("The best {} of {} {}s are shown.", shown.len(), self.all.len(), self.noun);
+        let note = (shown.len() < self.all.len()).then_some(Block::Note(note));
+        [Block::Table(self.clients_table(&shown))].into_iter().chain(note).collect()
+    }
+
+    fn trade_off_overview(&self) -> Vec<Block> {
         let best = self.best_trade_offs();
         let shows_best = self.is_choice && self.all.len() > OVERVIEW_ROWS && best.len() > 2;
         let shown = evenly_spaced(&if shows_best { best } else { self.indices() }, OVERVIEW_ROWS);
@@ -27,7 +51,8 @@ impl Alternatives<'_> {
             notes.push("< is the upper limit (95 %) where no false positive was seen.".to_owned());
         }
         let mut blocks = vec![Block::Table(self.main_table(&shown)), Block::Note(notes.join(" "))];
-        blocks.extend(self.all.iter().find_map(|one| few_runs_note(one.metrics.replications)));
+        blocks
+            .extend(self.all_have(Metric::FailedRequests).then(|| Block::Table(self.clients_table(&shown))));
         blocks
     }
 
@@ -65,8 +90,10 @@ impl Alternatives<'_> {
                 }),
             ]
         });
-        let main = (shown.len() > OVERVIEW_ROWS).then(|| self.main_table(&shown));
-        let tables = main.into_iter().chain([detection, false_positives]);
+        let is_long = shown.len() > OVERVIEW_ROWS;
+        let main = (is_long || self.is_about_failed_requests()).then(|| self.main_table(&shown));
+        let clients = (is_long && self.all_have(Metric::FailedRequests)).then(|| self.clients_table(&shown));
+        let tables = main.into_iter().chain(clients).chain([detection, false_positives]);
         let note = (shown.len() < self.all.len()).then(|| {
             Block::Note(format!(
                 "{DETAIL_ROWS} of {} {}s are shown; --format csv has all.",
@@ -101,7 +128,7 @@ impl Alternatives<'_> {
     }
 
     /// A table of the labels and these columns, without columns that have no value.
-    fn table(
+    pub(super) fn table(
         &self,
         shown: &[usize],
         columns: &[&str],
@@ -132,7 +159,7 @@ fn heading(criterion: Criterion) -> String {
 }
 
 impl Alternative {
-    fn cell(&self, metric: Metric, format: impl Fn(Estimate) -> String) -> String {
+    pub(super) fn cell(&self, metric: Metric, format: impl Fn(Estimate) -> String) -> String {
         self.metrics.estimate(metric).map_or("-".to_owned(), format)
     }
 

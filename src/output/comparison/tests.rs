@@ -57,6 +57,7 @@ fn record(number: usize, run: &Run) -> RunRecord {
     let mut traffic = MessageCounts::new(&["heartbeat"], 0);
     traffic.sent = vec![run.sent];
     RunRecord {
+        clients: None,
         long_term: None,
         number: number as u32,
         outcome,

@@ -18,6 +18,7 @@ const HOUR: u64 = 3600;
 fn quiet_run() -> RunRecord {
     let (pair_nanos, node_nanos) = (nanos(10 * HOUR), nanos(10 * HOUR));
     RunRecord {
+        clients: None,
         long_term: None,
         number: 0,
         outcome: Outcome { pair_nanos, node_nanos, ..Outcome::default() },

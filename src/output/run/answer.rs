@@ -65,6 +65,9 @@ impl RunReport<'_> {
         let (detection, false_positives) =
             (self.detection_sentence(), is_counted.then(|| self.false_positive_sentence()));
         let sentences = match question {
+            Question::Leader | Question::Partition if self.is_about_clients() => {
+                vec![detection, false_positives]
+            }
             Question::Leader
                 if !self.has_only_partitions()
                     && self.total(Metric::UnnecessaryElections) > 0.5 * self.total(Metric::Elections) =>
@@ -77,8 +80,12 @@ impl RunReport<'_> {
             Question::Spread => vec![self.spread_sentence(), false_positives],
             Question::Undetected | Question::Detection => vec![detection, false_positives],
         };
-        let mut sentences: Vec<String> =
-            self.stuck_sentence().into_iter().chain(sentences.into_iter().flatten()).collect();
+        let mut sentences: Vec<String> = sentences.into_iter().flatten().collect();
+        // A failure that is not detected explains what clients experience.
+        let is_cause = question == Question::Undetected;
+        let position = if self.is_about_clients() { usize::from(is_cause) } else { sentences.len() };
+        sentences.splice(position..position, self.client_sentences());
+        sentences.splice(..0, [self.restart_loop_sentence(), self.stuck_sentence()].into_iter().flatten());
         if let Some(rate) = self.long_term() {
             sentences.push(rate_sentence(self.scenario, rate));
             sentences.extend(caveats(self.scenario));
@@ -95,13 +102,20 @@ impl RunReport<'_> {
         Some(format!("{nodes} marked down most of the time."))
     }
 
+    /// What sentences call the failures of this scenario.
+    fn failure_noun(&self) -> &'static str {
+        let mut failures = self.scenario.faults.iter().filter(|fault| fault.is_failure());
+        if failures.all(|fault| !fault.is_crash()) { "hung node" } else { "crash" }
+    }
+
     fn detection_sentence(&self) -> Option<String> {
         let (detected, undetected) = (self.total(Metric::Detected), self.total(Metric::Undetected));
+        let crash = self.failure_noun();
         if detected == 0.0 {
             return (undetected > 0.0)
-                .then(|| format!("No crash is detected (0 of {}).", format_number(undetected)));
+                .then(|| format!("No {crash} is detected (0 of {}).", format_number(undetected)));
         }
-        let crashes = counted(detected + undetected, "crash");
+        let crashes = counted(detected + undetected, crash);
         let longest = self.value(Metric::DetectedMax)?;
         let (mean, max) = (short_duration(self.value(Metric::DetectedMean)?), short_duration(longest));
         // The longest time that was seen is a limit only if theory confirms it. It has none for an election.
@@ -111,15 +125,17 @@ impl RunReport<'_> {
             .filter(|_| !self.scenario.topology_properties().elects_leader);
         let limit = limit.filter(|limit| (longest..=1.05 * longest).contains(limit));
         Some(match (detected, undetected, limit) {
-            (1.0, 0.0, _) => format!("The only crash is detected after {mean}."),
-            (_, 0.0, _) if mean == max => format!("A crash is detected after {mean}."),
+            (1.0, 0.0, _) => format!("The only {crash} is detected after {mean}."),
+            (_, 0.0, _) if mean == max => format!("A {crash} is detected after {mean}."),
             (_, 0.0, Some(limit)) => {
                 format!(
-                    "A crash is detected after {mean} on average, after {} at most.",
+                    "A {crash} is detected after {mean} on average, after {} at most.",
                     short_duration(limit)
                 )
             }
-            (_, 0.0, None) => format!("A crash is detected after {mean} on average; the slowest took {max}."),
+            (_, 0.0, None) => {
+                format!("A {crash} is detected after {mean} on average; the slowest took {max}.")
+            }
             _ => format!(
                 "{} of {crashes} {} never detected{}. The others are detected after {mean} on average.",
                 format_number(undetected),

@@ -28,6 +28,9 @@ impl RunReport<'_> {
         let facts = [
             ("detection time", Some(self.detection_fact())),
             ("undetected", if_any(Metric::Undetected, &|count| self.undetected_fact(count))),
+            ("failover time", self.failover_fact()),
+            ("failed requests", self.failed_requests_fact()),
+            ("restarts", self.restarts_fact()),
             ("false positives", Some(self.long_term().map_or_else(|| self.false_positive_fact(), rate_fact))),
             (
                 "in these runs",

@@ -3,12 +3,13 @@
 use super::{RunReport, WRONG_OPINION_CAUSES};
 use crate::metrics::Metric;
 use crate::output::charts::interval_text;
+use crate::output::clients::FAILURE_CAUSES;
 use crate::report::ReportTable;
 use crate::units::numbers::{format_number, format_seconds};
 
 /// The labels and the metrics. Indented rows are details, which are left out if they are zero or repeat the row that they
 /// belong to.
-const ROWS: [(&str, Metric); 33] = [
+const ROWS: [(&str, Metric); 45] = [
     ("crashes", Metric::Crashes),
     ("  detected", Metric::Detected),
     ("  ended before detection", Metric::Missed),
@@ -34,6 +35,18 @@ const ROWS: [(&str, Metric); 33] = [
     ("time with several leaders", Metric::TwoLeaders),
     ("elections", Metric::Elections),
     ("unnecessary elections", Metric::UnnecessaryElections),
+    ("restarts", Metric::Restarts),
+    ("  of working nodes", Metric::UnnecessaryRestarts),
+    ("  before the node was back", Metric::RepeatedRestarts),
+    ("downtime by restarts", Metric::RestartDowntime),
+    ("failovers", Metric::Failovers),
+    ("failover time, mean", Metric::FailoverMean),
+    ("failover time, max", Metric::FailoverMax),
+    ("failed requests", Metric::FailedRequests),
+    ("failed requests per month", Metric::FailedRequestsPerMonth),
+    ("requests that needed a retry", Metric::RetriedRequests),
+    ("conflicting writes", Metric::ConflictingWrites),
+    ("writes that fencing tokens rejected", Metric::RejectedWrites),
     ("messages per second", Metric::MessagesPerSecond),
     ("  busiest node, busiest second", Metric::MessagesPeakPerSecond),
     ("bytes per second", Metric::BytesPerSecond),
@@ -57,7 +70,10 @@ impl RunReport<'_> {
             }
             rows.extend(self.row(label, metric));
             match metric {
-                Metric::WrongOpinions => rows.extend(self.causes()),
+                Metric::WrongOpinions => rows.extend(self.causes(&WRONG_OPINION_CAUSES)),
+                Metric::FailedRequests => {
+                    rows.extend(self.causes(&FAILURE_CAUSES.map(|cause| (cause.name, cause.total))))
+                }
                 Metric::MessagesPerSecond => rows.extend(self.message_kinds()),
                 _ => (),
             }
@@ -72,9 +88,9 @@ impl RunReport<'_> {
         Some(vec![label.to_owned(), value, interval_text(estimate, format)])
     }
 
-    fn causes(&self) -> impl Iterator<Item = Vec<String>> {
-        let causes = WRONG_OPINION_CAUSES.into_iter().filter(|(_, metric)| self.total(*metric) > 0.0);
-        causes.filter_map(|(cause, metric)| self.row(&format!("  because of {cause}"), metric))
+    fn causes(&self, causes: &[(&str, Metric)]) -> Vec<Vec<String>> {
+        let causes = causes.iter().filter(|(_, metric)| self.total(*metric) > 0.0);
+        causes.filter_map(|(cause, metric)| self.row(&format!("  because of {cause}"), *metric)).collect()
     }
 
     /// The messages per second of each kind, if there are several.

@@ -4,17 +4,21 @@ use std::collections::BTreeMap;
 
 use super::CellRow;
 use crate::output::alternatives::{
-    Alternative, Alternatives, BYTES, Criterion, DETECTION, MainMetrics, evenly_spaced,
+    Alternative, Alternatives, BYTES, Criterion, DETECTION, FAILED_PER_MONTH, MainMetrics, evenly_spaced,
 };
 use crate::output::charts::{
     finite_interval, is_bound, number_axis, plotted_value, round_for_chart, time_axis, value_or_limit,
 };
+use crate::output::clients::FAILURE_CAUSES;
 use crate::output::setup::{author_notes, list_text};
-use crate::report::chart::{BandPoint, CategoryAxis, Chart, Curve, Drawing, HeatmapCell};
+use crate::report::chart::{
+    BandPoint, CategoryAxis, Chart, Curve, Drawing, HeatmapCell, NumberAxis, VerticalLine,
+};
 use crate::report::{Block, Report, Section};
 use crate::scenario::Scenario;
 use crate::sweep::SweepAxis;
 use crate::units::numbers::sort_by_number;
+use crate::units::range::MinMax;
 use crate::units::time::Span;
 
 /// The maximum number of rows and of columns of a heat map.
@@ -78,7 +82,12 @@ impl SweepReport {
             (_, Some(across)) => curves(&settings, &keys, across, criterion),
             (_, None) => settings.error_bars(criterion),
         };
+        let failed = settings.is_about_failed_requests().then(|| match &keys[..] {
+            [key] if key.is_numeric => curves_by_cause(&settings, key),
+            _ => chart(FAILED_PER_MONTH),
+        });
         let charts = [settings.false_positives(), DETECTION, BYTES].into_iter().filter_map(chart);
+        let charts = failed.flatten().into_iter().chain(charts);
         let mut charts = charts.chain(settings.trade_off()).map(Block::Chart);
         let mut overview = settings.overview();
         overview.extend(charts.next());
@@ -121,6 +130,13 @@ struct SweptKey<'a> {
 }
 
 impl SweptKey<'_> {
+    /// Its axis, if it is numeric.
+    fn axis(&self) -> NumberAxis {
+        let is_time = self.values.iter().any(|value| value.parse::<f64>().is_err());
+        let axis = if is_time { time_axis(self.name) } else { number_axis(self.name) };
+        axis.fitted_to(self.values.iter().map(|value| number(value)))
+    }
+
     fn varied<'a>(axes: &'a [SweepAxis], rows: &[Alternative]) -> Vec<SweptKey<'a>> {
         let last_part = |axis: &'a SweepAxis| axis.path.rsplit('.').next().unwrap_or_default();
         let (mut keys, mut columns) = (Vec::new(), 0..0);
@@ -196,7 +212,6 @@ fn curves(
     across: &SweptKey<'_>,
     criterion: Criterion,
 ) -> Option<Chart> {
-    let position = |index: &usize| number(&across.labels[*index]);
     let mut groups: BTreeMap<String, Vec<usize>> = BTreeMap::new();
     for index in settings.indices() {
         let name = setting_name(keys.iter().filter(|key| key.name != across.name), index);
@@ -204,32 +219,66 @@ fn curves(
     }
     let mut groups = Vec::from_iter(groups);
     groups.sort_by_key(|(_, indices)| indices[0]);
-    let curve = |(name, mut indices): (String, Vec<usize>)| {
-        sort_by_number(&mut indices, |index| position(index));
-        let mut curve = Curve { name, ..Curve::default() };
-        for index in evenly_spaced(&indices, MAX_POINTS_PER_CURVE) {
-            let Some(estimate) = settings.estimate(index, criterion) else { continue };
-            let point = [position(&index), round_for_chart(plotted_value(estimate))];
-            if is_bound(estimate) {
-                curve.upper_limits.push(point);
-            } else {
-                curve.points.push(point);
-                curve.band.extend(finite_interval(estimate.interval).map(|range| BandPoint {
-                    x: point[0],
-                    low: range.min,
-                    high: range.max,
-                }));
-            }
-        }
-        curve
-    };
+    let curve = |(name, indices)| curve(settings, across, name, indices, criterion);
     let curves = evenly_spaced(&groups, MAX_CURVES).into_iter().map(curve).collect();
-    let is_time = across.values.iter().any(|value| value.parse::<f64>().is_err());
-    let x = if is_time { time_axis(across.name) } else { number_axis(across.name) };
-    let x = x.fitted_to(across.values.iter().map(|value| number(value)));
+    let x = across.axis();
     let mut y = settings.axis(criterion);
     if groups.len() > MAX_CURVES {
         y.label += &format!(" ({MAX_CURVES} of {} curves)", groups.len());
     }
     settings.chart(criterion, Drawing::Curves { x, y, curves, vertical_lines: Vec::new() })
+}
+
+/// The failed requests over one key, and a curve for each of their causes.
+fn curves_by_cause(settings: &Alternatives<'_>, across: &SweptKey<'_>) -> Option<Chart> {
+    let curve = |name: &str, metric| {
+        curve(settings, across, name.to_owned(), settings.indices(), Criterion { metric, ..FAILED_PER_MONTH })
+    };
+    let all = curve("all causes", FAILED_PER_MONTH.metric);
+    let [at, fewest] = all.points.iter().copied().min_by(|one, other| one[1].total_cmp(&other[1]))?;
+    let mut curves = vec![all];
+    for cause in FAILURE_CAUSES {
+        let mut points = curve(cause.name, cause.per_month).points;
+        // Smaller parts would stretch a logarithmic axis until the minimum is hard to see.
+        points.retain(|[_, failed]| *failed > 0.01 * fewest);
+        curves.extend((!points.is_empty()).then(|| Curve {
+            name: cause.name.to_owned(),
+            points,
+            ..Curve::default()
+        }));
+    }
+    let y = number_axis(FAILED_PER_MONTH.label)
+        .fitted_to(curves.iter().flat_map(|curve| &curve.points).map(|[_, y]| *y));
+    let vertical_lines = vec![VerticalLine { at, label: "fewest".to_owned() }];
+    let sentences = settings.fewest_failed_sentences();
+    Some(Chart {
+        title: sentences.first()?.trim_end_matches('.').to_owned(),
+        summary: sentences.join(" "),
+        drawing: Drawing::Curves { x: across.axis(), y, curves, vertical_lines },
+    })
+}
+
+/// A criterion of some settings over one key.
+fn curve(
+    settings: &Alternatives<'_>,
+    across: &SweptKey<'_>,
+    name: String,
+    mut indices: Vec<usize>,
+    criterion: Criterion,
+) -> Curve {
+    let position = |index: &usize| number(&across.labels[*index]);
+    sort_by_number(&mut indices, position);
+    let mut curve = Curve { name, ..Curve::default() };
+    for index in evenly_spaced(&indices, MAX_POINTS_PER_CURVE) {
+        let Some(estimate) = settings.estimate(index, criterion) else { continue };
+        let point = [position(&index), round_for_chart(plotted_value(estimate))];
+        if is_bound(estimate) {
+            curve.upper_limits.push(point);
+        } else {
+            curve.points.push(point);
+            let band = |range: MinMax| BandPoint { x: point[0], low: range.min, high: range.max };
+            curve.band.extend(finite_interval(estimate.interval).map(band));
+        }
+    }
+    curve
 }

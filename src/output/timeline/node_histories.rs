@@ -85,6 +85,7 @@ impl NodeHistories {
 fn describe(effect: &FaultEffect) -> (NodeCondition, String) {
     let (condition, note) = match effect {
         FaultEffect::Crash { .. } => (NodeCondition::Crashed, "the process is gone"),
+        FaultEffect::Hang => (NodeCondition::Crashed, "the application hangs, but heartbeats continue"),
         FaultEffect::Pause(pause) => match pause.scope {
             PauseScope::Process => (NodeCondition::Paused, "the process is paused"),
             PauseScope::Application => {

@@ -37,6 +37,8 @@ struct JsonSetting<'a> {
     set: &'a [String],
     detection: Goal,
     false_positives: Goal,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    failover_s_mean: Option<Number>,
     survives_pause_s: Number,
     survives_outage_s: Number,
     misses: Vec<GoalKind>,
@@ -92,6 +94,7 @@ impl<'a> JsonSetting<'a> {
                 rate_unit,
                 candidate.false_positives(goals),
             ),
+            failover_s_mean: detection.failover.map(|seconds| Number(Some(seconds))),
             survives_pause_s: Number(Some(risks.survival.pause)),
             survives_outage_s: Number(Some(risks.survival.outage)),
             misses: candidate.misses(goals),
@@ -136,6 +139,7 @@ pub(super) fn table(tuning: &Tuning) -> DataTable {
     {
         columns.extend(["", "_low", "_high"].map(|suffix| name.replace([' ', '-'], "_") + suffix));
     }
+    columns.extend(tuning.current.detection.failover.map(|_| "failover_s_mean".to_owned()));
     let number = |value: f64| if value.is_finite() { precise_number(value) } else { "inf".to_owned() };
     let row = |name: &str, candidate: &Candidate| {
         let Candidate { setting, risks, traffic, .. } = candidate;
@@ -148,7 +152,8 @@ pub(super) fn table(tuning: &Tuning) -> DataTable {
         ];
         let results = [candidate.detection.time, candidate.false_positives(&tuning.goals)]
             .map(|bounds| [bounds.value, bounds.low, bounds.high]);
-        [name.to_owned()].into_iter().chain(setting.into_iter().chain(results.concat()).map(number)).collect()
+        let numbers = setting.into_iter().chain(results.concat()).chain(candidate.detection.failover);
+        [name.to_owned()].into_iter().chain(numbers.map(number)).collect()
     };
     let mut rows = vec![row(if tuning.meets_goals() { "recommendation" } else { "best" }, &tuning.chosen)];
     rows.push(row("current", &tuning.current));

@@ -14,6 +14,7 @@ pub(super) fn comparison(tuning: &Tuning) -> ReportTable {
     let Tuning { chosen, current, goals, .. } = tuning;
     let detection = format!("detection time ({})", goals.detection_or_default().label());
     let figures = [&detection, "survives a pause of", "survives an outage of", "false positives", "messages"];
+    let figures = figures.into_iter().chain(chosen.detection.failover.map(|_| "failover time (mean)"));
     // A long name of a parameter would make the table too wide.
     let short = |name: String| {
         if name.len() > 28 { name.rsplit('.').next().unwrap_or_default().to_owned() } else { name }
@@ -94,7 +95,8 @@ fn cells(candidate: &Candidate, goals: &Goals, all_limits: bool) -> Vec<String> 
         messages += &format!(", {}", byte_rate(traffic.bytes_per_s));
     }
     let values = values_of(candidate).into_iter().map(|(_, value)| value);
-    values.chain([detection, pause, outage, false_positives, messages]).collect()
+    let failover = candidate.detection.failover.map(short);
+    values.chain([detection, pause, outage, false_positives, messages]).chain(failover).collect()
 }
 
 fn judgements(candidate: &Candidate, goals: &Goals) -> Vec<String> {
@@ -118,5 +120,6 @@ fn judgements(candidate: &Candidate, goals: &Goals) -> Vec<String> {
         ),
         judged(goals.messages.map(|goal| goal.to_string()), candidate.meets(GoalKind::Messages, goals)),
     ]);
+    cells.extend(candidate.detection.failover.map(|_| String::new()));
     cells
 }

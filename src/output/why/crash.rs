@@ -55,13 +55,18 @@ pub(super) fn explain_crash(
     context: &IncidentContext<'_>,
 ) -> IncidentReport {
     let total = incident.outcome.crashes.len();
+    let is_hang = |effect: &FaultEffect| matches!(effect, FaultEffect::Hang);
+    let hangs =
+        context.last_fault(Some(crash.node), crash.at, is_hang).is_some_and(|hang| hang.from == crash.at);
+    let (failed, recovered) =
+        if hangs { ("began to hang", "worked again") } else { ("crashed", "restarted") };
     let result = match (crash.declared, crash.restarted) {
         (Some(detected), _) if detected > crash.at => {
             format!("It was detected {} later.", format_duration(detected - crash.at))
         }
         (Some(_), _) => "It had already been declared dead, wrongly.".to_owned(),
         (None, Some(restarted)) => {
-            format!("It restarted {} later without being detected.", format_duration(restarted - crash.at))
+            format!("It {recovered} {} later without being detected.", format_duration(restarted - crash.at))
         }
         (None, None) => format!(
             "It was still undetected when the run ended {} later.",
@@ -69,7 +74,7 @@ pub(super) fn explain_crash(
         ),
     };
     IncidentReport {
-        answer: format!("{} crashed at {}. {result}", context.subject(), context.clock.format(crash.at)),
+        answer: format!("{} {failed} at {}. {result}", context.subject(), context.clock.format(crash.at)),
         title: format!("{}: crash {} of {total}", incident.run_label(), incident.number),
         events: collapse(&event_lines::event_lines(context), MAX_EVENT_LINES, context.clock),
         explanation: CrashExplanation { crash, context }.conclusion(),

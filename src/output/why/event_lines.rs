@@ -208,6 +208,8 @@ impl EventDescriber<'_, '_> {
         match (&fault.effect, starts) {
             (FaultEffect::Crash { .. }, true) => format!("{node} crashes"),
             (FaultEffect::Crash { .. }, false) => format!("{node} restarts"),
+            (FaultEffect::Hang, true) => format!("{node} hangs"),
+            (FaultEffect::Hang, false) => format!("{node} works again"),
             (FaultEffect::Pause(pause), _) => {
                 let is_application = pause.scope == PauseScope::Application;
                 let who = if is_application { format!("the application of {node}") } else { node };

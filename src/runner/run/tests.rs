@@ -7,6 +7,7 @@ use std::sync::Arc;
 use super::*;
 use crate::config::{Document, FileLoader};
 use crate::engine::event_log::{Event, MessageStep, OpinionChange, RecordedEvents, TimedEvent};
+use crate::engine::traits::FaultEffect;
 use crate::engine::traits::Opinion;
 use crate::scenario::built_in;
 
@@ -114,9 +115,10 @@ fn count_wrong_opinions(event_log: &RecordedEvents, scenario: &Scenario) -> u64 
     event_log.events.iter().filter(is_wrong_opinion).count() as u64
 }
 
-/// The crashes among these events.
+/// The crashes and hangs among these events.
 fn crashes_in(events: &[TimedEvent]) -> impl Iterator<Item = (Time, NodeId)> {
-    let crashes = events.iter().filter(|logged| logged.event.is_crash());
+    let is_hang = |event: &Event| matches!(event, Event::FaultStarted(fault) if matches!(fault.effect, FaultEffect::Hang));
+    let crashes = events.iter().filter(move |logged| logged.event.is_crash() || is_hang(&logged.event));
     crashes.flat_map(|logged| logged.event.nodes().map(|(_, node)| (logged.at, node)))
 }
 

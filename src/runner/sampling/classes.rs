@@ -93,7 +93,7 @@ impl FaultSampler<'_> {
     /// Whether a fault returns so soon that the cluster may not recover in between, or it is unknown when.
     fn is_frequent(&self, fault: &FaultConfig) -> bool {
         let Some(timing) = fault.disturbance_timing() else {
-            return !fault.is_crash() && !matches!(fault, FaultConfig::Replay(_));
+            return !fault.is_failure() && !matches!(fault, FaultConfig::Replay(_));
         };
         let length = timing.duration().map_or(0.0, |lengths| lengths.quantile(0.9));
         timing

@@ -21,6 +21,8 @@ use crate::units::time::{Span, Time};
 const TRIALS_PER_RUN: usize = 4;
 /// TCP tries again after at most this time.
 const LONGEST_BACKOFF: f64 = 120.0;
+/// Trials do not wait longer for a restart. A node that is fenced may never return.
+const LONGEST_RESTART: f64 = 600.0;
 /// The CPU time that it takes to start a node.
 const START_COST: f64 = 1e-6;
 
@@ -49,7 +51,9 @@ pub(super) struct Spacing {
 impl Spacing {
     pub(super) fn of(scenario: &Scenario) -> Spacing {
         let watch = Watch::of(scenario);
-        let reaction = watch.longest_timeout + watch.recovery + 4.0 * watch.gap;
+        let restart = scenario.restart_policy().map_or(Span::ZERO, |restart| restart.after + restart.takes);
+        let recovery = watch.recovery + restart.seconds().min(LONGEST_RESTART);
+        let reaction = watch.longest_timeout + recovery + 4.0 * watch.gap;
         let reaction = libm::exp2((2.0 * libm::log2(reaction)).ceil() / 2.0);
         let learns = scenario.detector.kind.implementation().learns();
         let first_election = if scenario.topology_properties().elects_leader { 3.0 * reaction } else { 0.0 };
@@ -308,6 +312,8 @@ impl<'a> Trials<'a> {
             end,
             counts_by_second: false,
             event_filter: None,
+            keeps_history: false,
+            restart: scenario.restart_policy(),
         };
         let work = (cost * 1e6) as u64;
         self.control.plan(work);

@@ -19,7 +19,10 @@ fn every_parameter_agrees_with_the_keys_of_its_system() {
             let (name, default) = (&parameter.name, parameter.default);
             let with = |value: f64| read(system.name, &format!("{name}={value}")).expect(name);
             assert_eq!(with(default).to_resolved_toml(), unchanged.to_resolved_toml(), "{name}");
-            let value = if name == "ProbeTimeout" { default / 2.0 } else { default * 2.0 };
+            // Twice as much would break a rule of the system.
+            let is_limited = ["ProbeTimeout", "leader-elect-renew-deadline", "loop_wait", "retry_timeout"]
+                .contains(&&**name);
+            let value = if is_limited { default / 2.0 } else { default * 2.0 };
             let change = format!("{name}: {} → {}", parameter.format(default), parameter.format(value));
             assert_eq!(with(value).changed_parameters()[0], change);
         }

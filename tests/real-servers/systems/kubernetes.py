@@ -1,4 +1,4 @@
-"""Real kubelets without pods, an API server, and one node lifecycle controller. A watch reports Ready = Unknown."""
+"""Kubernetes: real kubelets without pods and the node lifecycle controller, and controllers that elect a leader."""
 
 import asyncio
 import json
@@ -62,6 +62,8 @@ def start_container_runtime() -> None:
 
 
 class Cluster:
+    """An API server. A watch reports when a node has Ready = Unknown."""
+
     def __init__(self, lines: list[str]) -> None:
         self.lines, self.api, self.controller, self.controller_is_ready = lines, Host(), Host(), False
         self.url = f"https://{self.api.address}:6443"
@@ -138,4 +140,39 @@ async def measure(experiment: Experiment) -> None:
     supervisor.cancel()
 
 
-PRESETS = {"kubernetes-node": measure}
+class Election:
+    """Two controller managers that compete for a lease of their own. One that loses the lease exits."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster, self.hosts, self.acquired, self.lost = cluster, [Host(), Host()], Verdicts(), Verdicts()
+        self.leader: Host | None = None
+
+    def on_line(self, host: Host, line: str) -> None:
+        if "successfully acquired lease" in line:
+            self.leader = host
+            self.acquired.note()
+        elif "leaderelection lost" in line:
+            self.lost.note()
+
+    async def prepare(self, fault: Fault) -> Trial:
+        flags = " ".join(self.cluster.lines)
+        flags += f" --kubeconfig={self.cluster.kubeconfig} --secure-port=0 --controllers=ttl"
+        flags += f" --leader-elect-resource-name={self.hosts[0].name}"
+        for host in self.hosts:
+            if not host.is_running():
+                self.leader = None if self.leader is host else self.leader
+                host.start(f"env GOMAXPROCS=1 kube-controller-manager {flags}", partial(self.on_line, host))
+        await until(lambda: self.leader)
+        await wait_between(8, 12)
+        assert self.leader
+        host = self.cluster.api if fault.target == "observer" else self.leader
+        return Trial([host], [{"dead_s": self.acquired, "first_s": self.lost}])
+
+
+async def measure_elections(experiment: Experiment) -> None:
+    cluster = Cluster(experiment.lines)
+    await cluster.start()
+    await experiment.in_parallel(lambda: experiment.repeat(Election(cluster).prepare, aftermath=20))
+
+
+PRESETS = {"kubernetes-node": measure, "kubernetes-leader-election": measure_elections}

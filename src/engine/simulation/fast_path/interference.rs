@@ -59,6 +59,7 @@ fn affects_other_nodes(effect: &FaultEffect) -> bool {
         FaultEffect::Partition(partition) => !partition.sides.is_empty(),
         FaultEffect::Degradation(degradation) => degradation.links != DegradedLinks::ToAndFrom(Vec::new()),
         FaultEffect::Crash { .. }
+        | FaultEffect::Hang
         | FaultEffect::Pause(_)
         | FaultEffect::SlowProcessing(_)
         | FaultEffect::ClockDrift { .. } => false,

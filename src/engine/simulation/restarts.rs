@@ -1,0 +1,88 @@
+//! Restarts nodes that are declared dead. No other action changes a node, so no other is part of the simulation.
+
+use super::{EventLoop, ScheduledEvent};
+use crate::engine::cluster::NodeId;
+use crate::engine::traits::{Detector, FaultEffect, FaultTarget, Topology};
+use crate::units::time::Span;
+
+/// How a node is restarted after a verdict.
+#[derive(Clone, Debug)]
+pub(crate) struct RestartPolicy {
+    /// The time from the verdict until the process is killed.
+    pub after: Span,
+    /// The time from then until it runs again.
+    pub takes: Span,
+    /// If the node is still marked down this long after it was killed, it is killed again.
+    pub again_after: Option<Span>,
+    /// The crash that it has in the meantime.
+    pub crash: FaultEffect,
+}
+
+/// A step of a restart.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum RestartStep {
+    Kill,
+    Start,
+    KillAgain,
+}
+
+impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
+    /// Schedules a restart for each new verdict, unless the last restart of that node is not over.
+    #[cold]
+    pub(super) fn schedule_restarts(&mut self, policy: &RestartPolicy) {
+        let state = &mut self.state;
+        for node in state.detectors[0].scorer.take_verdicts() {
+            let is_restarting =
+                state.kill_times.get(&node).is_some_and(|time| state.now < *time + policy.takes);
+            if state.run.cluster.is_member(node) && !is_restarting {
+                state.kill_times.insert(node, state.now + policy.after);
+                state.schedule(state.now + policy.after, ScheduledEvent::Restart(node, RestartStep::Kill));
+            }
+        }
+    }
+
+    #[cold]
+    pub(super) fn handle_restart_step(&mut self, node: NodeId, step: RestartStep) {
+        let (run, now) = (self.state.run, self.state.now);
+        let Some(policy) = &run.restart else { return };
+        // The steps of an earlier restart have other times.
+        let is_due = |delay: Span| now == self.state.kill_times[&node] + delay;
+        match step {
+            RestartStep::Kill => self.kill(node, false),
+            RestartStep::Start if is_due(policy.takes) => self.end_crashes(node),
+            RestartStep::KillAgain
+                if policy.again_after.is_some_and(is_due)
+                    && self.state.detectors[0].scorer.is_marked_down(node) =>
+            {
+                self.kill(node, true)
+            }
+            RestartStep::Start | RestartStep::KillAgain => (),
+        }
+    }
+
+    fn kill(&mut self, node: NodeId, is_repeated: bool) {
+        let (run, now) = (self.state.run, self.state.now);
+        let Some(policy) = &run.restart else { return };
+        let state = &mut self.state;
+        state.kill_times.insert(node, now);
+        state.detectors[0].scorer.node_killed(node, is_repeated, now);
+        state.schedule(now + policy.takes, ScheduledEvent::Restart(node, RestartStep::Start));
+        if let Some(delay) = policy.again_after {
+            state.schedule(now + delay, ScheduledEvent::Restart(node, RestartStep::KillAgain));
+        }
+        // Planned faults have far lower numbers.
+        let fault_id = u64::MAX - u64::from(node.0);
+        if !state.active_faults.contains_key(&fault_id) {
+            self.start_fault(fault_id, FaultTarget::Node(node), &policy.crash);
+        }
+    }
+
+    /// A restart also ends the crash that was its reason.
+    fn end_crashes(&mut self, node: NodeId) {
+        let crashes = self.state.active_faults.iter().filter(|(_, (affected, effect))| {
+            *affected == Some(node) && matches!(effect, FaultEffect::Crash { .. })
+        });
+        let fault_ids: Vec<u64> = crashes.map(|(fault_id, _)| *fault_id).collect();
+        fault_ids.into_iter().for_each(|fault_id| self.end_fault(fault_id));
+    }
+}

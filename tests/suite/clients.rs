@@ -1,0 +1,424 @@
+//! What clients experience, and what actions do. All answers are derived by hand.
+
+use hbsim::Time;
+use hbsim::internals::{Document, EngineOutput, RunControl, Scenario, ScenarioRunner, Status, built_in};
+
+use crate::csv_table::CsvTable;
+use crate::golden;
+use crate::program::{hbsim, hbsim_ok, shows};
+
+/// scenario, changes, and for some columns the known value of one run
+type Row = (&'static str, &'static [&'static str], &'static [(&'static str, f64)]);
+
+const RUNS: f64 = 400.0;
+const DEEP: &str = "topology.answered_by=application";
+const NO_BREAKER: &str = "clients={rate='100/s'}";
+const NO_FENCE: &str = "actions={fail_over={after='1s'}}";
+const CUT_OFF_LEADER: &str = "faults=[{kind='partition',isolate='leader',at='1m',for='30s'}]";
+
+/// Each known value holds within 2 %. The standard error of the mean is below 0.7 % in all rows.
+fn compare(rows: &[Row]) {
+    let mut wrong = Vec::new();
+    for (scenario, changes, known) in rows {
+        let runs = RUNS.to_string();
+        let mut arguments =
+            vec!["run", scenario, "--replications", &runs, "--format", "csv", "--all-columns", "--quiet"];
+        arguments.extend(changes.iter().flat_map(|change| ["--set", change]));
+        let table = CsvTable::parse(&hbsim_ok(&arguments).stdout);
+        for (column, known) in *known {
+            let is_sum = !column.ends_with("_mean") && *column != "availability";
+            let found = table.first().number(column).expect(column) / if is_sum { RUNS } else { 1.0 };
+            wrong.extend(
+                ((found - known).abs() > 0.02 * known)
+                    .then(|| format!("{scenario} {changes:?}: {column} is {found}, not {known}")),
+            );
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// Each of five nodes gets 20 requests/s. A deep check needs half an interval to the next probe, two more intervals, and
+/// the timeout of the last probe: 1 + 4 + 1 = 6 s.
+#[test]
+fn only_a_deep_check_finds_a_hung_node_and_that_is_no_false_positive() {
+    compare(&[
+        (
+            "hung-node",
+            &[],
+            &[
+                ("detected", 0.0),
+                ("failed_requests_crash", 20.0 * 240.0),
+                ("unfinished_failovers", 1.0),
+                ("availability", 0.84),
+            ],
+        ),
+        (
+            "hung-node",
+            &[DEEP],
+            &[
+                ("detection_s_mean", 6.0),
+                ("false_positives", 0.0),
+                ("wrong_opinions", 0.0),
+                ("failed_requests", 120.0),
+            ],
+        ),
+        (
+            "hung-node",
+            &[DEEP, "faults.0.for=1m"],
+            &[("detected", 1.0), ("false_positives", 0.0), ("failover_s_mean", 6.0)],
+        ),
+        // The same without a failure is a false positive.
+        (
+            "hung-node",
+            &[DEEP, "faults=[{kind='pause',scope='application',nodes='n0',at='1m',for='1m'}]"],
+            &[("false_positives", 1.0), ("failed_requests_pause", 120.0)],
+        ),
+        // Requests of the last second get their reply in time.
+        (
+            "hung-node",
+            &["faults.0.for=10s"],
+            &[("missed", 1.0), ("failed_requests", 20.0 * 9.0), ("failover_s_mean", 10.0)],
+        ),
+        (
+            "hung-node",
+            &[DEEP, "clients.learn_after=3s", "actions.remove.after=1s"],
+            &[("failover_s_mean", 10.0), ("failed_requests", 200.0)],
+        ),
+    ]);
+}
+
+/// The hang begins at 55 s, and is detected after 5 + 20 + 1 = 26 s on average, between 76 s and 86 s. Restarts follow
+/// every 30 s until 600 s, which are 18.
+#[test]
+fn a_restart_takes_time_and_can_become_a_loop() {
+    const PATIENT: &str = "actions.restart.again_after=1m";
+    const PAUSE: &str = "faults=[{kind='pause',nodes='n0',at='1m',for='5m'}]";
+    const CRASH: &str = "faults=[{kind='crash',nodes='n0',at='1m'}]";
+    compare(&[
+        (
+            "restart-loop",
+            &[],
+            &[
+                ("restarts", 18.0),
+                ("repeated_restarts", 17.0),
+                ("failed_requests", 20.0 * 545.0),
+                ("crashes", 1.0),
+            ],
+        ),
+        (
+            "restart-loop",
+            &[PATIENT],
+            &[
+                ("restarts", 1.0),
+                ("restart_downtime_s", 40.0),
+                ("failover_s_mean", 66.0),
+                ("failed_requests_crash", 20.0 * 66.0),
+            ],
+        ),
+        ("restart-loop", &[PATIENT, "actions.restart.after=10s"], &[("failover_s_mean", 76.0)]),
+        (
+            "restart-loop",
+            &[PATIENT, CRASH],
+            &[("restarts", 1.0), ("unnecessary_restarts", 0.0), ("failover_s_mean", 66.0)],
+        ),
+        (
+            "restart-loop",
+            &[PATIENT, PAUSE],
+            &[
+                ("crashes", 0.0),
+                ("unnecessary_restarts", 1.0),
+                ("failed_requests_pause", 20.0 * 26.0),
+                ("failed_requests_false_positive", 20.0 * 40.0),
+            ],
+        ),
+        (
+            "restart-loop",
+            &[PATIENT, PAUSE, "actions.remove.after=0s"],
+            &[("failed_requests_false_positive", 0.0), ("failed_requests", 20.0 * 26.0)],
+        ),
+    ]);
+}
+
+/// Each of four nodes gets 25 requests/s, and a crash at 60 s is detected after 26 s. Five requests take 0.2 s, and time
+/// out 1 s later. Until the verdict, the breaker then tries once in 31 s.
+#[test]
+fn a_breaker_and_retries_hide_a_crash_and_removed_nodes_lack_capacity() {
+    const REFUSED: &str = "faults.0.connections=refused";
+    const TWO: &str = "faults=[{kind='crash',nodes='n0..n1',at='1m'}]";
+    const NEVER_DETECTED: &str = "detector.misses=15";
+    compare(&[
+        ("circuit-breaker", &[], &[("failover_s_mean", 1.2), ("failed_requests", 30.0 + 24.8 / 31.0)]),
+        ("circuit-breaker", &[REFUSED], &[("failover_s_mean", 0.2), ("failed_requests", 5.0 + 24.8 / 30.0)]),
+        ("circuit-breaker", &["clients.rate=1/s"], &[("failover_s_mean", 21.0)]),
+        ("circuit-breaker", &[NO_BREAKER], &[("failover_s_mean", 26.0), ("failed_requests", 650.0)]),
+        ("circuit-breaker", &["clients.retries=1"], &[("failed_requests", 0.0), ("retried_requests", 30.8)]),
+        (
+            "circuit-breaker",
+            &[NO_BREAKER, REFUSED, "clients.retries=1"],
+            &[("failover_s_mean", 0.0), ("retried_requests", 625.0)],
+        ),
+        // Both attempts fail with the probability 2/4 × 1/3, for 120 s.
+        (
+            "circuit-breaker",
+            &[NO_BREAKER, TWO, NEVER_DETECTED, "clients.retries=1"],
+            &[("failed_requests", 2000.0), ("retried_requests", 4000.0)],
+        ),
+        // Three nodes serve 90 of the 100 requests/s, from the verdict to the end.
+        (
+            "circuit-breaker",
+            &[NO_BREAKER, "clients.capacity=30/s"],
+            &[("failed_requests_crash", 650.0), ("failed_requests_overload", 10.0 * 94.0)],
+        ),
+        // The breaker opens at 61.2 s, tries at 92.2 s, and closes at 123.2 s.
+        (
+            "circuit-breaker",
+            &[NEVER_DETECTED, "faults.0.for=40s", "clients.capacity=30/s"],
+            &[("failed_requests_overload", 10.0 * 62.0)],
+        ),
+        // A monitor that is cut off takes all nodes out of service, each after 26 s. The last one goes after 29 s, and the
+        // first one is back 2 s after the outage.
+        (
+            "circuit-breaker",
+            &[NO_BREAKER, "faults=[{kind='partition',isolate='m0',at='1m',for='100s'}]"],
+            &[("failed_requests_false_positive", 100.0 * 73.0)],
+        ),
+    ]);
+}
+
+/// The last renewal was half an interval before the fault, so the lease of 10 s expires after 9.5 s. A leader that runs
+/// tries to renew after 0.5 s, and stops 5 s later by its own clock.
+#[test]
+fn a_pause_or_a_slow_clock_defeats_a_lease_and_fencing_tokens_repair_that() {
+    const SLOW_CLOCK: &str = "faults=[{kind='clock',nodes='leader',drift=-750000,at='20s'},{kind='partition',isolate='leader',at={between=['56s','60s']},for='40s'}]";
+    const LOCAL: &str = "clients.local_share=1";
+    const TOKENS: &str = "clients.fencing_tokens=true";
+    compare(&[
+        (
+            "paused-lease-holder",
+            &[],
+            &[
+                ("conflicting_writes", 950.0),
+                ("two_leaders_s", 20.5),
+                ("failover_s_mean", 9.5),
+                ("false_positives", 1.0),
+            ],
+        ),
+        ("paused-lease-holder", &[TOKENS], &[("conflicting_writes", 0.0), ("rejected_writes", 950.0)]),
+        (
+            "paused-lease-holder",
+            &["clients.learn_after=2s"],
+            &[("conflicting_writes", 1150.0), ("failed_requests", 1150.0)],
+        ),
+        (
+            "paused-lease-holder",
+            &["faults.0.for=4s"],
+            &[("conflicting_writes", 0.0), ("failed_requests_pause", 300.0), ("failovers", 0.0)],
+        ),
+        (
+            "paused-lease-holder",
+            &[CUT_OFF_LEADER, LOCAL],
+            &[
+                ("conflicting_writes", 0.0),
+                ("two_leaders_s", 0.0),
+                ("leaderless_s", 4.0),
+                ("false_positives", 1.0),
+            ],
+        ),
+        (
+            "paused-lease-holder",
+            &[CUT_OFF_LEADER, LOCAL, "clients.async_replication=true"],
+            &[("conflicting_writes", 550.0)],
+        ),
+        (
+            "paused-lease-holder",
+            &[CUT_OFF_LEADER, "clients.retries=3"],
+            &[("failed_requests", 650.0), ("retried_requests", 300.0)],
+        ),
+        // At a quarter of the speed, the lease expires after 10 − 2 s, and the leader stops after 2 + 20 s.
+        ("paused-lease-holder", &[SLOW_CLOCK, LOCAL], &[("conflicting_writes", 1400.0)]),
+        (
+            "paused-lease-holder",
+            &[SLOW_CLOCK, LOCAL, TOKENS],
+            &[("conflicting_writes", 0.0), ("rejected_writes", 1400.0)],
+        ),
+        // A store that restarts keeps the leader. After a long crash, it waits 6 s before it gives the lease away.
+        (
+            "paused-lease-holder",
+            &["faults=[{kind='crash',nodes='m0',at='1m',for='2s'}]"],
+            &[("elections", 0.0), ("failed_requests", 0.0)],
+        ),
+        (
+            "paused-lease-holder",
+            &["faults=[{kind='crash',nodes='m0',at='1m',for='20s'}]"],
+            &[
+                ("elections", 1.0),
+                ("two_leaders_s", 0.0),
+                ("failed_requests_false_positive", 100.0 * (26.25 - 5.5)),
+            ],
+        ),
+    ]);
+}
+
+/// The partition lasts 60 s, and 50 requests/s come from each side. The verdict follows after 4.5 s, and is withdrawn
+/// 0.5 s after the partition.
+#[test]
+fn with_fencing_conflicting_writes_go_from_some_to_none() {
+    compare(&[
+        (
+            "fencing",
+            &[],
+            &[
+                ("conflicting_writes", 0.0),
+                ("failover_s_mean", 7.5),
+                ("failed_requests", 50.0 * (7.5 + 53.5)),
+            ],
+        ),
+        (
+            "fencing",
+            &[NO_FENCE],
+            &[("conflicting_writes", 50.0 * 55.0), ("failover_s_mean", 5.5), ("failed_requests", 50.0 * 5.5)],
+        ),
+        (
+            "fencing",
+            &[NO_FENCE, "clients.fencing_tokens=true"],
+            &[("conflicting_writes", 0.0), ("rejected_writes", 50.0 * 55.0)],
+        ),
+        (
+            "fencing",
+            &[NO_FENCE, "actions.fail_over.demote_after=10s"],
+            &[("conflicting_writes", 50.0 * 65.0)],
+        ),
+        ("fencing", &[NO_FENCE, "actions.fail_over.stop_after=3s"], &[("conflicting_writes", 0.0)]),
+        // No fence brings back what was not replicated.
+        ("fencing", &["clients.async_replication=true"], &[("conflicting_writes", 50.0 * 6.5)]),
+        (
+            "fencing",
+            &["actions.fence.takes=20s"],
+            &[("restarts", 1.0), ("restart_downtime_s", 20.0), ("conflicting_writes", 0.0)],
+        ),
+    ]);
+}
+
+#[test]
+fn each_scenario_answers_its_question_in_the_first_line() {
+    for (command, start) in [
+        ("run hung-node", "No hung node is detected"),
+        ("run restart-loop", "A restart loop:"),
+        ("run circuit-breaker", "Requests succeed again 1.2 s after a fault"),
+        ("run paused-lease-holder", "An old leader accepts 9"),
+        (
+            "run paused-lease-holder --set clients.fencing_tokens=true",
+            "No writes conflict: fencing tokens reject 9",
+        ),
+        ("run fencing", "No writes conflict"),
+        ("sweep failed-requests", "The fewest requests fail with timeout 12s"),
+        ("why hung-node --set topology.answered_by=application", "n0 began to hang at"),
+    ] {
+        let text = hbsim_ok(&command.split(' ').collect::<Vec<_>>()).stdout;
+        assert!(text.starts_with(start), "{command}: {text}");
+    }
+}
+
+#[test]
+fn tune_shows_the_failover_time_where_there_are_clients() {
+    for (preset, expected) in [("kubernetes-liveness", Some(66.0)), ("patroni", Some(25.25)), ("vrrp", None)]
+    {
+        let output = hbsim_ok(&["tune", preset, "--nodes", "4", "--format", "json"]).stdout;
+        let answer: serde_json::Value = serde_json::from_str(&output).expect("JSON");
+        let found = answer["current"]["failover_s_mean"].as_f64();
+        assert_eq!(found.is_some(), expected.is_some(), "{preset}");
+        assert!(
+            found.zip(expected).is_none_or(|(found, known)| (found / known - 1.0).abs() < 0.02),
+            "{preset}: {found:?}"
+        );
+    }
+}
+
+fn simulate(name: &str, changes: &[&str]) -> (Scenario, EngineOutput) {
+    let built_in = built_in::find(name).expect(name);
+    let mut document = Document::parse(name, built_in.text).expect("it is TOML");
+    changes.iter().for_each(|change| document.set(change).expect(change));
+    let scenario =
+        Scenario::read(&document, built_in.input_files()).unwrap_or_else(|error| panic!("{error}"));
+    let runner = ScenarioRunner { scenario: &scenario, by_second: false };
+    let output = runner.simulate(0, None, &RunControl::default()).expect("nothing stops it");
+    (scenario, output)
+}
+
+/// The time in which nodes were marked down, but had not failed.
+fn false_downtime_nanos(output: &EngineOutput, warmup: Time) -> u128 {
+    let mut nanos = 0;
+    for (_, periods) in output.history.as_ref().expect("clients need a history").nodes() {
+        let mut times: Vec<Time> =
+            periods.iter().flat_map(|(_, period)| [period.start, period.end]).collect();
+        times.iter_mut().for_each(|time| *time = (*time).clamp(warmup, output.outcome.end));
+        times.sort_unstable();
+        for part in times.windows(2) {
+            let has = |wanted: fn(&Status) -> bool| {
+                periods.iter().any(|(status, period)| wanted(status) && period.contains(&part[0]))
+            };
+            if has(|status| *status == Status::MarkedDown)
+                && !has(|status| matches!(status, Status::Crashed { .. } | Status::Hung))
+            {
+                nanos += u128::from((part[1] - part[0]).nanos());
+            }
+        }
+    }
+    nanos
+}
+
+#[test]
+fn in_all_scenarios_the_history_has_the_false_downtime_and_clients_change_no_digest() {
+    let mut with_downtime = 0;
+    for name in golden::scenarios() {
+        let ((scenario, with_clients), (_, as_shipped)) =
+            (simulate(&name, &["clients.rate=1/s"]), simulate(&name, &[]));
+        let expected = as_shipped.outcome.false_downtime_nanos;
+        assert_eq!(false_downtime_nanos(&with_clients, Time::ZERO + scenario.warmup), expected, "{name}");
+        assert_eq!(with_clients.digest, as_shipped.digest, "{name}");
+        assert_eq!(with_clients.counted_messages, as_shipped.counted_messages, "{name} keeps its fast path");
+        with_downtime += u32::from(expected > 0);
+    }
+    assert!(with_downtime > 40, "{with_downtime}");
+}
+
+#[test]
+fn only_actions_that_change_a_node_leave_the_fast_path() {
+    for (actions, is_fast) in
+        [("remove={}", true), ("fail_over={}", true), ("restart={takes='5s'}", false), ("fence={}", false)]
+    {
+        let (_, output) = simulate("hung-node", &[&format!("actions={{{actions}}}")]);
+        assert_eq!(output.counted_messages > 0, is_fast, "{actions}");
+    }
+}
+
+#[test]
+fn settings_that_make_no_sense_together_get_an_error_that_says_what_to_write() {
+    for (scenario, change, help) in [
+        ("first", "actions.remove.after=1s", "add [clients] with rate"),
+        ("first", "actions.fail_over.after=1s", "or delete fail_over"),
+        ("first", "clients.timeout=1s", "rate = \"100/s\""),
+        ("hung-node", "clients.rate=0/s", "write a rate above zero"),
+        ("hung-node", "clients.target=leader", "use the topology \"leader\" or \"lease\""),
+        ("hung-node", "clients.capacity=10/s", "write at least \"20/s\""),
+        ("hung-node", "clients.fencing_tokens=true", "delete fencing_tokens"),
+        ("hung-node", "clients.local_share=0.5", "delete local_share"),
+        ("restart-loop", "clients.learn_after=1s", "write remove = {} in [actions]"),
+        ("restart-loop", "actions.fence.after=1s", "delete restart"),
+        ("restart-loop", "actions.restart.again_after=1ms", "write at least \"100ms\""),
+        ("fencing", "actions.remove.after=1s", "delete remove, or delete fail_over"),
+        ("fencing", "clients.breaker.open_for=5s", "delete breaker"),
+        ("paused-lease-holder", "actions.fail_over.after=1s", "delete fail_over in [actions]"),
+        ("paused-lease-holder", "clients.capacity=500/s", "delete capacity"),
+        ("paused-lease-holder", "topology.poll_every=['2s','1s']", "write the shorter one first"),
+        ("patroni", "clients.fencing_tokens=true", "write async_replication = false"),
+        ("benches/large.toml", "clients.rate=1/s", "add follow = \"all\""),
+    ] {
+        let output = hbsim(&["check", scenario, "--set", change]);
+        assert!(
+            output.code == Some(2) && shows(&output.stderr, help),
+            "{scenario} {change}: {}",
+            output.stderr
+        );
+    }
+}
