@@ -8,11 +8,12 @@ mod crashes;
 mod dissemination;
 mod leadership;
 pub(crate) mod message_counts;
+mod node_map;
 mod restarts;
 pub(crate) mod run_outcome;
 mod wrong_opinions;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use super::cluster::{Cluster, NodeId, Pair};
@@ -25,6 +26,7 @@ use availability::SplitBrain;
 use crashes::OpenCrash;
 pub(crate) use leadership::ElectionRole;
 use leadership::Leaders;
+use node_map::NodeMap;
 
 /// A node that is declared dead again within this time counts as flapping.
 pub(crate) const FLAP_WITHIN: Span = Span::from_secs(60);
@@ -60,10 +62,10 @@ struct OpinionTimes {
 /// All opinions of a subject that an observer has ever considered dead.
 #[derive(Clone, Debug, Default)]
 struct SubjectOpinions {
-    by_observer: BTreeMap<NodeId, OpinionTimes>,
+    by_observer: NodeMap<OpinionTimes>,
     /// The observers whose verdicts mark the subject down. With [`Authority::FirstObserver`], these are
     /// all that consider it dead.
-    declared_by: BTreeSet<NodeId>,
+    declared_by: NodeMap<()>,
     /// Since when the subject has been marked down without a break.
     declared_since: Time,
     /// Since when the subject has been marked down although it is up.
@@ -73,9 +75,18 @@ struct SubjectOpinions {
     /// How many wrong opinions about it have been counted.
     wrong_opinion_count: u64,
     /// Present wrong opinions, by observer.
-    wrong_opinions: BTreeMap<NodeId, WrongOpinion>,
+    wrong_opinions: NodeMap<WrongOpinion>,
     /// Observers that started to watch the subject when it was already down, and when they did.
     watched_since: BTreeMap<NodeId, Time>,
+}
+
+impl SubjectOpinions {
+    /// The verdicts of observers that are down end.
+    fn drop_verdicts_of(&mut self, down: &[bool]) {
+        for observer in self.declared_by.nodes().into_iter().filter(|observer| down[observer.index()]) {
+            self.declared_by.remove(observer);
+        }
+    }
 }
 
 /// Compares the opinions of the observers in one run with the truth.
@@ -88,7 +99,7 @@ pub(crate) struct Scorer {
     /// Opinions of all nodes that an observer has ever considered dead.
     subjects: BTreeMap<NodeId, SubjectOpinions>,
     /// All observers that have ever considered a node dead.
-    declaring_observers: BTreeSet<NodeId>,
+    declaring_observers: NodeMap<()>,
     /// Which nodes are down.
     down: Vec<bool>,
     /// When nodes that had crashed last restarted.
@@ -146,7 +157,7 @@ impl Scorer {
             authority: properties.authority,
             count_from,
             subjects: BTreeMap::new(),
-            declaring_observers: BTreeSet::new(),
+            declaring_observers: NodeMap::default(),
             down: vec![false; cluster.nodes() as usize],
             restarted: BTreeMap::new(),
             subjects_up: counted_nodes,
@@ -217,7 +228,7 @@ impl Scorer {
     /// protocol has the authority.
     fn drop_opinion(&mut self, pair: Pair, now: Time) {
         if let Some(opinions) = self.subjects.get_mut(&pair.subject) {
-            opinions.by_observer.remove(&pair.observer);
+            opinions.by_observer.remove(pair.observer);
         }
         if self.authority == Authority::FirstObserver {
             self.end_verdict(pair, now);
@@ -233,7 +244,7 @@ impl Scorer {
 
     /// The subjects that an observer may have considered dead.
     fn subjects_of(&self, observer: NodeId) -> Vec<NodeId> {
-        if self.declaring_observers.contains(&observer) {
+        if self.declaring_observers.contains(observer) {
             self.subjects.keys().copied().collect()
         } else {
             Vec::new()
@@ -293,7 +304,7 @@ impl Scorer {
         }
         let subjects: Vec<NodeId> = self.subjects.keys().copied().collect();
         for subject in subjects {
-            while let Some(observer) = self.subjects[&subject].wrong_opinions.keys().next().copied() {
+            for observer in self.subjects[&subject].wrong_opinions.nodes() {
                 self.end_wrong_opinion(Pair { observer, subject }, end, WrongOpinionEnd::RunEnded);
             }
             self.count_if_stuck_down(subject, end);

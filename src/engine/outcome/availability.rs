@@ -17,10 +17,10 @@ impl Scorer {
     /// An observer declares a subject dead for the cluster. The subject is marked down until all verdicts
     /// have been withdrawn, so a new leader continues the verdict of the previous one.
     pub(crate) fn declare_dead(&mut self, pair: Pair, now: Time) {
-        self.declaring_observers.insert(pair.observer);
+        self.declaring_observers.insert(pair.observer, ());
         let opinions = self.subjects.entry(pair.subject).or_default();
         let is_first = opinions.declared_by.is_empty();
-        if opinions.declared_by.insert(pair.observer) && self.is_mutual(pair) {
+        if opinions.declared_by.insert(pair.observer, ()).is_none() && self.is_mutual(pair) {
             self.add_split_brain_time(now);
             self.split_brain.pairs += 1;
         }
@@ -32,7 +32,7 @@ impl Scorer {
     /// An observer withdraws its verdict. This also ends the verdicts of observers that have crashed.
     pub(crate) fn declare_alive(&mut self, pair: Pair, now: Time) {
         if let Some(opinions) = self.subjects.get_mut(&pair.subject) {
-            opinions.declared_by.retain(|observer| !self.down[observer.index()]);
+            opinions.drop_verdicts_of(&self.down);
         }
         self.end_verdict(pair, now);
     }
@@ -40,7 +40,7 @@ impl Scorer {
     /// The verdict of one observer ends.
     pub(super) fn end_verdict(&mut self, pair: Pair, now: Time) {
         let Some(opinions) = self.subjects.get_mut(&pair.subject) else { return };
-        let had_declared = opinions.declared_by.remove(&pair.observer);
+        let had_declared = opinions.declared_by.remove(pair.observer).is_some();
         if opinions.declared_by.is_empty() {
             self.mark_up(pair.subject, now);
         }
@@ -55,16 +55,16 @@ impl Scorer {
         let both_up = !self.down[observer.index()] && !self.down[subject.index()];
         both_up
             && observer != subject
-            && self.subjects.get(&observer).is_some_and(|opinions| opinions.declared_by.contains(&subject))
+            && self.subjects.get(&observer).is_some_and(|opinions| opinions.declared_by.contains(subject))
     }
 
     /// A node crashes, which ends its part in a split brain.
     pub(super) fn leave_split_brain(&mut self, node: NodeId, now: Time) {
         let Some(opinions) = self.subjects.get(&node) else { return };
-        let marked_down_by = opinions.declared_by.iter().filter(|observer| {
-            self.subjects.get(observer).is_some_and(|opinions| opinions.declared_by.contains(&node))
+        let marked_down_by = opinions.declared_by.nodes().into_iter().filter(|observer| {
+            self.subjects.get(observer).is_some_and(|opinions| opinions.declared_by.contains(node))
         });
-        let is_other_and_up = |observer: &&NodeId| **observer != node && !self.down[observer.index()];
+        let is_other_and_up = |observer: &NodeId| *observer != node && !self.down[observer.index()];
         let pairs = marked_down_by.filter(is_other_and_up).count() as u64;
         self.add_split_brain_time(now);
         self.split_brain.pairs -= pairs;
@@ -86,7 +86,7 @@ impl Scorer {
         let mut marked_up = Vec::new();
         for (subject, opinions) in &mut self.subjects {
             let was_down = !opinions.declared_by.is_empty();
-            opinions.declared_by.retain(|observer| !self.down[observer.index()]);
+            opinions.drop_verdicts_of(&self.down);
             if was_down && opinions.declared_by.is_empty() {
                 marked_up.push(*subject);
             }

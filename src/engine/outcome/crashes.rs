@@ -99,8 +99,7 @@ impl Scorer {
             self.add_verdict(node);
         }
         if let Some(opinions) = self.subjects.get(&node) {
-            let wrong_observers: Vec<NodeId> = opinions.wrong_opinions.keys().copied().collect();
-            for observer in wrong_observers {
+            for observer in opinions.wrong_opinions.nodes() {
                 self.end_wrong_opinion(
                     Pair { observer, subject: node },
                     now,
@@ -149,9 +148,9 @@ impl Scorer {
         }
         if !self.is_unwatched(node) {
             let observers =
-                self.subjects.get(&node).into_iter().flat_map(|opinions| opinions.by_observer.keys());
+                self.subjects.get(&node).into_iter().flat_map(|opinions| opinions.by_observer.nodes());
             let crashed_observers: Vec<NodeId> =
-                observers.filter(|observer| self.down[observer.index()]).copied().collect();
+                observers.filter(|observer| self.down[observer.index()]).collect();
             for observer in crashed_observers {
                 self.drop_opinion(Pair { observer, subject: node }, now);
             }
@@ -171,7 +170,7 @@ impl Scorer {
     /// An observer is about to lose what it knows. If it has detected a crash of the subject, that is final.
     pub(super) fn keep_detection_by(&mut self, pair: Pair, now: Time) {
         let Some(opinions) = self.subjects.get(&pair.subject) else { return };
-        if opinions.declared_by.contains(&pair.observer) || self.considered_dead_since(pair).is_some() {
+        if opinions.declared_by.contains(pair.observer) || self.considered_dead_since(pair).is_some() {
             self.keep_detection(pair.subject, now);
         }
     }
@@ -201,7 +200,7 @@ impl Scorer {
     }
 
     fn considered_dead_since(&self, Pair { observer, subject }: Pair) -> Option<Time> {
-        let since = self.subjects.get(&subject)?.by_observer.get(&observer)?.considered_dead_since;
+        let since = self.subjects.get(&subject)?.by_observer.get(observer)?.considered_dead_since;
         (since != Time::NEVER).then_some(since)
     }
 
@@ -223,8 +222,9 @@ impl Scorer {
             )
         };
         let with_opinion =
-            self.subjects.get(&subject).into_iter().flat_map(|opinions| opinions.by_observer.keys());
-        let detected = with_opinion.map(detection).filter(|(_, detection)| detection.at.is_some());
+            self.subjects.get(&subject).into_iter().flat_map(|opinions| opinions.by_observer.nodes());
+        let detected =
+            with_opinion.map(|observer| detection(&observer)).filter(|(_, detection)| detection.at.is_some());
         let up = observers.iter().filter(|observer| !self.down[observer.index()]).map(detection);
         let mut detections: BTreeMap<_, _> = detected.chain(up).collect();
         detections.extend(&crash.forgotten);

@@ -20,20 +20,13 @@ impl Scorer {
         if !self.counts(pair.subject) {
             return; // For example, a monitor that watches another monitor.
         }
-        self.declaring_observers.insert(pair.observer);
-        let no_opinion = OpinionTimes { considered_dead_since: Time::NEVER, trusted_at: Time::NEVER };
-        let times = self
-            .subjects
-            .entry(pair.subject)
-            .or_default()
-            .by_observer
-            .entry(pair.observer)
-            .or_insert(no_opinion);
-        if times.considered_dead_since != Time::NEVER {
-            return; // It already considers it dead.
-        }
-        times.considered_dead_since = now;
-        let trusted_at = times.trusted_at;
+        self.declaring_observers.insert(pair.observer, ());
+        let by_observer = &mut self.subjects.entry(pair.subject).or_default().by_observer;
+        let trusted_at = match by_observer.get(pair.observer) {
+            Some(times) if times.considered_dead_since != Time::NEVER => return, // It already considers it dead.
+            times => times.map_or(Time::NEVER, |times| times.trusted_at),
+        };
+        by_observer.insert(pair.observer, OpinionTimes { considered_dead_since: now, trusted_at });
         if trusted_at != Time::NEVER && now - trusted_at <= super::FLAP_WITHIN && now >= self.count_from {
             self.outcome.flaps += self.followed.weight_of(pair.subject);
         }
@@ -64,7 +57,7 @@ impl Scorer {
     /// An observer receives a heartbeat, sent at `sent`, from a subject that it considers dead.
     pub(crate) fn heartbeat_from_dead(&mut self, pair: Pair, sent: Time, now: Time) {
         let Some(opinions) = self.subjects.get_mut(&pair.subject) else { return };
-        if let Some(wrong_opinion) = opinions.wrong_opinions.get_mut(&pair.observer)
+        if let Some(wrong_opinion) = opinions.wrong_opinions.get_mut(pair.observer)
             && wrong_opinion.late.is_none()
             && sent < wrong_opinion.start
         {
@@ -75,7 +68,7 @@ impl Scorer {
     /// An observer trusts a subject again.
     pub(crate) fn trust(&mut self, pair: Pair, now: Time) {
         let Some(opinions) = self.subjects.get_mut(&pair.subject) else { return };
-        let Some(times) = opinions.by_observer.get_mut(&pair.observer) else { return };
+        let Some(times) = opinions.by_observer.get_mut(pair.observer) else { return };
         if times.considered_dead_since == Time::NEVER {
             return; // It only suspected the subject.
         }
@@ -90,7 +83,7 @@ impl Scorer {
 
     pub(super) fn end_wrong_opinion(&mut self, pair: Pair, now: Time, ending: WrongOpinionEnd) {
         let Some(opinions) = self.subjects.get_mut(&pair.subject) else { return };
-        let Some(mut wrong_opinion) = opinions.wrong_opinions.remove(&pair.observer) else { return };
+        let Some(mut wrong_opinion) = opinions.wrong_opinions.remove(pair.observer) else { return };
         opinions.wrong_opinion_count += u64::from(wrong_opinion.start >= self.count_from);
         wrong_opinion.end = now;
         wrong_opinion.ending = ending;
