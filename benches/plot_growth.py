@@ -15,7 +15,7 @@ table = takewhile(bool, page[page.index("| nodes |") :].splitlines())
 heading, _, *rows = ([cell.strip() for cell in line.strip("|").split("|")] for line in table)
 figure, axes = pyplot.subplots(figsize=(8, 4.5), layout="constrained")
 for (name, *cells), marker in zip(rows, MARKERS):
-    points = [(int(nodes), float(cell)) for nodes, cell in zip(heading[1:], cells) if cell != "–"]
+    points = [(int(nodes), float(cell)) for nodes, cell in zip(heading[1:], cells) if cell not in ("–", "0.00")]
     axes.plot(*zip(*points), label=name, marker=marker)
 axes.set(title="Processor time for ten simulated minutes", xlabel="nodes", xscale="log", yscale="log")
 axes.xaxis.set_major_formatter(StrMethodFormatter("{x:,g}"))

@@ -3,7 +3,7 @@
 //! Requests are rates, not events. They are computed after a run from its [`History`], so the rate costs no time.
 //!
 //! - `config` and `actions`: the tables `[clients]` and `[actions]`.
-//! - `timeline`: when a node cannot serve requests, and why.
+//! - `periods` and `timeline`: when a node cannot serve requests, and why.
 //! - `balanced`: clients that spread their requests over all nodes in service.
 //! - `leaders`: clients that need one certain node, a leader or a node with a standby.
 
@@ -12,6 +12,7 @@ mod balanced;
 mod config;
 mod leaders;
 mod outcome;
+mod periods;
 mod timeline;
 
 use std::ops::Range;

@@ -55,13 +55,20 @@ impl FaultConfig {
         matches!(self, FaultConfig::Crash(_) | FaultConfig::Hang(_))
     }
 
-    /// Whether it returns at a rate that can stand for the long term. Failures at fixed times are only examples.
-    pub(crate) fn has_rate(&self) -> bool {
-        match self {
-            FaultConfig::Crash(crash) => crash.schedule.timing().is_random(),
-            FaultConfig::Hang(hang) => hang.schedule.timing().is_random(),
-            _ => self.disturbance_timing().is_some_and(|timing| timing.period().is_some()),
-        }
+    /// How often it starts in the whole cluster, per second, if that stands for the long term. Failures at fixed times are
+    /// only examples, and those without an end occur once.
+    pub(crate) fn long_term_rate(&self, cluster: &Cluster) -> Option<f64> {
+        let timing = match self {
+            FaultConfig::Crash(crash) => crash.schedule.timing(),
+            FaultConfig::Hang(hang) => hang.schedule.timing(),
+            _ => self.disturbance_timing()?,
+        };
+        let goes_on = timing.duration().is_some() && (timing.is_random() || !self.is_failure());
+        let period = timing.period().filter(|_| goes_on)?;
+        let targets = self.implementation().expected_events(cluster, period)
+            / 2.0
+            / timing.expected_occurrences(period);
+        Some(targets / period.seconds())
     }
 
     /// Whether it replays an event of this kind.

@@ -2,11 +2,10 @@
 
 use std::ops::Range;
 
-use rangemap::RangeSet;
-
 use super::config::Breaker;
 use super::outcome::Tally;
-use super::timeline::{FOREVER, NodeTimeline, Symptom, Troubles, episodes, failing_attempts, within};
+use super::periods::Periods;
+use super::timeline::{FOREVER, NodeTimeline, Symptom, Troubles, episodes, failing_attempts};
 use super::{Clients, FailureCause};
 use crate::units::time::{Span, Time};
 
@@ -18,65 +17,66 @@ struct Missing {
     removed: [i32; FailureCause::ALL.len()],
 }
 
-/// A period in which a node serves no requests.
-struct Absence {
-    period: Range<Time>,
+/// One node begins or ceases to serve no requests.
+struct Change {
+    time: Time,
     cause: FailureCause,
     is_removed: bool,
+    /// 1 or −1.
+    nodes: i32,
 }
 
 /// Adds the results for the nodes with these timelines. All other nodes always work.
 pub(super) fn add(clients: &Clients, timelines: &[NodeTimeline], tally: &mut Tally) {
-    let mut changes = Vec::new();
+    let (mut changes, mut failovers) = (Vec::new(), Vec::new());
     for timeline in timelines {
-        for Absence { period, cause, is_removed } in absences(clients, timeline, tally) {
-            changes.extend([(period.start, cause, is_removed, 1), (period.end, cause, is_removed, -1)]);
+        let troubles = timeline.seen_from_outside();
+        let failing = failing_attempts(&troubles, clients.timeout, FOREVER);
+        let mut removed = removed_by_verdicts(clients, timeline);
+        if let Some(breaker) = clients.breaker {
+            let open = open_periods(breaker, clients, &failing, &removed, tally);
+            removed = removed.under(open);
         }
+        add_changes(&troubles, &failing, &removed, &mut changes);
+        failovers.extend(failovers_of(clients, &troubles, &removed));
     }
-    changes.sort_by_key(|(time, ..)| *time);
-    let (mut missing, mut since) = (Missing::default(), Time::ZERO);
-    for (time, cause, is_removed, change) in changes {
-        missing.add_requests(clients, tally.requests(&(since..time)), tally);
+    changes.sort_unstable_by_key(|change| change.time);
+    let (mut missing, mut since, mut blackouts) = (Missing::default(), Time::ZERO, Periods::default());
+    for Change { time, cause, is_removed, nodes } in changes {
+        if time > since {
+            missing.add_requests(clients, tally.requests(&(since..time)), tally);
+            blackouts.extend(missing.are_all(clients.members).then_some((since..time, ())));
+        }
         let counts = if is_removed { &mut missing.removed } else { &mut missing.in_service };
-        counts[cause as usize] += change;
+        counts[cause as usize] += nodes;
         since = time;
     }
+    for Range { start, end } in failovers {
+        // It does not help to turn to the other nodes while none of them works.
+        tally.add_failover(start..blackouts.at(end).map_or(end, |(blackout, ())| blackout.end));
+    }
 }
 
-/// When one node serves no requests. Also adds its failovers, and the requests with which a breaker tries it.
-fn absences(clients: &Clients, timeline: &NodeTimeline, tally: &mut Tally) -> Vec<Absence> {
-    let troubles = timeline.seen_from_outside();
-    let failing = failing_attempts(&troubles, clients.timeout, FOREVER);
-    let mut removed = removed_by_verdicts(clients, timeline);
-    if let Some(breaker) = clients.breaker {
-        removed.extend(open_periods(breaker, clients, &failing, &removed, tally));
-    }
-    add_failovers(clients, &troubles, &removed, tally);
-    let mut absences = Vec::new();
+/// Adds when one node serves no requests.
+fn add_changes(troubles: &Troubles, failing: &Troubles, removed: &Periods, changes: &mut Vec<Change>) {
+    let mut add = |period: Range<Time>, cause, is_removed| {
+        changes.push(Change { time: period.start, cause, is_removed, nodes: 1 });
+        changes.push(Change { time: period.end, cause, is_removed, nodes: -1 });
+    };
     for (period, trouble) in failing.iter() {
-        absences.extend(removed.gaps(period).map(|period| Absence {
-            period,
-            cause: trouble.cause,
-            is_removed: false,
-        }));
+        removed.gaps(period).for_each(|period| add(period, trouble.cause, false));
     }
-    for period in removed.iter() {
-        let with_reason = within(&troubles, period).map(|(period, trouble)| (period, trouble.cause));
-        let by_mistake = troubles.gaps(period).map(|period| (period, FailureCause::FalsePositive));
-        absences.extend(with_reason.chain(by_mistake).map(|(period, cause)| Absence {
-            period,
-            cause,
-            is_removed: true,
-        }));
+    for (period, ()) in removed.iter() {
+        let has_failed =
+            troubles.within(period.clone()).any(|(_, trouble)| trouble.cause == FailureCause::Crash);
+        add(period, if has_failed { FailureCause::Crash } else { FailureCause::FalsePositive }, true);
     }
-    absences
 }
 
-fn removed_by_verdicts(clients: &Clients, timeline: &NodeTimeline) -> RangeSet<Time> {
-    let Some(remove) = clients.actions.remove else { return RangeSet::new() };
+fn removed_by_verdicts(clients: &Clients, timeline: &NodeTimeline) -> Periods {
+    let Some(remove) = clients.actions.remove else { return Periods::default() };
     let delay = remove.after + clients.learn_after;
-    let verdicts = timeline.marked_down.iter().filter(|period| !period.is_empty());
-    verdicts.map(|period| period.start + delay..period.end + delay).collect()
+    timeline.marked_down.iter().map(|period| (period.start + delay..period.end + delay, ())).collect()
 }
 
 /// When the circuit breaker of a node is open. Adds the requests with which it tries the node in vain.
@@ -84,54 +84,55 @@ fn open_periods(
     breaker: Breaker,
     clients: &Clients,
     failing: &Troubles,
-    removed: &RangeSet<Time>,
+    removed: &Periods,
     tally: &mut Tally,
-) -> Vec<Range<Time>> {
+) -> Periods {
     let request_gap = f64::from(clients.members) / clients.rate.per_second();
     let until_enough = Span::from_seconds(f64::from(breaker.failures) * request_gap);
-    let mut periods = Vec::new();
-    for episode in episodes(failing) {
-        let Some(trouble) = failing.get(&episode.start) else { continue };
+    let mut periods = Periods::default();
+    for (episode, trouble, _) in episodes(failing) {
         let wait = if trouble.symptom == Symptom::Refused { Span::ZERO } else { clients.timeout };
         let open = episode.start + until_enough + wait..episode.end;
-        if open.is_empty() || removed.contains(&open.start) {
+        // A node that fails again while its breaker is open gets no requests that could open it.
+        let open = periods.at(episode.start).map_or(open, |(still_open, ())| still_open.end..episode.end);
+        if open.is_empty() || removed.contains(open.start) {
             continue;
         }
         let cycle = (breaker.open_for + wait).max(Span::from_seconds(request_gap));
         let attempts =
-            removed.gaps(&open).map(|period| tally.seconds(&period)).sum::<f64>() / cycle.seconds();
+            removed.gaps(open.clone()).map(|period| tally.seconds(&period)).sum::<f64>() / cycle.seconds();
         match clients.retries {
             0 => tally.add_failed(trouble.cause, attempts),
             _ => tally.outcome.retried += attempts,
         }
         let cycles = (open.end - open.start).nanos().div_ceil(cycle.nanos());
-        periods.push(open.start..open.start + Span::from_nanos(cycles * cycle.nanos()));
+        periods.push(open.start..open.start + Span::from_nanos(cycles * cycle.nanos()), ());
     }
     periods
 }
 
-/// A crash or a hang always counts. A pause or an outage only counts if clients have turned to other nodes.
-fn add_failovers(clients: &Clients, troubles: &Troubles, removed: &RangeSet<Time>, tally: &mut Tally) {
-    let has_others = clients.members > 1;
-    for episode in episodes(troubles) {
-        let Some(first) = troubles.get(&episode.start) else { continue };
-        let removal = removed.overlapping(&episode).next();
-        let has_failed = within(troubles, &episode).any(|(_, trouble)| trouble.cause == FailureCause::Crash);
-        let is_noticed = first.cause != FailureCause::FalsePositive && !removed.contains(&episode.start);
-        if !is_noticed || !has_failed && removal.is_none() {
-            continue;
-        }
-        let end = match removal {
-            _ if has_others && clients.retries > 0 && first.symptom == Symptom::Refused => episode.start,
-            Some(removal) if has_others => removal.start,
-            Some(removal) => removal.end.max(episode.end),
-            None => episode.end,
-        };
-        tally.add_failover(episode.start..end);
-    }
+/// From each fault of a node in service until clients have turned to the others, or the node works again. A pause or an
+/// outage that ends sooner does not count.
+fn failovers_of(
+    clients: &Clients,
+    troubles: &Troubles,
+    removed: &Periods,
+) -> impl Iterator<Item = Range<Time>> {
+    episodes(troubles).into_iter().filter_map(|(episode, first, has_failure)| {
+        let removal = removed.overlapping(episode.clone()).next().map(|(removal, ())| removal.start);
+        let is_noticed =
+            first.cause != FailureCause::FalsePositive && removal.is_none_or(|time| time > episode.start);
+        let is_hidden = clients.retries > 0 && first.symptom == Symptom::Refused;
+        let end = if is_hidden { episode.start } else { removal.unwrap_or(episode.end) };
+        (is_noticed && (has_failure || removal.is_some())).then_some(episode.start..end)
+    })
 }
 
 impl Missing {
+    fn are_all(&self, members: u32) -> bool {
+        self.in_service.iter().chain(&self.removed).sum::<i32>().unsigned_abs() == members
+    }
+
     /// Adds what becomes of some requests.
     fn add_requests(&self, clients: &Clients, requests: f64, tally: &mut Tally) {
         let [failing, removed] =
@@ -149,7 +150,9 @@ impl Missing {
         let capacity = clients.capacity.map_or(f64::INFINITY, |capacity| capacity.per_second());
         let can_be_served = ((in_service - failing) * capacity / clients.rate.per_second()).min(1.0);
         let served = (1.0 - all_fail).min(can_be_served);
-        add_by_cause(self.in_service, requests * all_fail, tally);
+        if all_fail > 0.0 {
+            add_by_cause(self.in_service, requests * all_fail, tally);
+        }
         tally.add_failed(FailureCause::Overload, requests * (1.0 - all_fail - served));
         if served > 0.0 {
             tally.outcome.retried += requests * (failing / in_service - all_fail) * served / (1.0 - all_fail);
@@ -159,7 +162,7 @@ impl Missing {
 
 /// Divides failed requests among the causes of these nodes.
 fn add_by_cause(nodes: [i32; FailureCause::ALL.len()], failed: f64, tally: &mut Tally) {
-    let all = f64::from(nodes.iter().sum::<i32>().max(1));
+    let all = f64::from(nodes.iter().sum::<i32>());
     for (cause, count) in FailureCause::ALL.into_iter().zip(nodes) {
         tally.add_failed(cause, failed * f64::from(count) / all);
     }

@@ -18,7 +18,7 @@ crate::table! {
             => target.unwrap_or(if context.has_leader { Target::Leader } else { Target::All }),
         /// How long a client waits for a reply.
         pub(super) timeout: Span = default(Span::SECOND).above(0),
-        /// How often it tries again: at another node if there is one, and otherwise after each timeout.
+        /// How often it tries again: at another node, or with a leader after each timeout.
         pub(super) retries: u32 = default(0).at_most(100),
         /// A circuit breaker for each node.
         pub(super) breaker: Option<Breaker> = optional(),
@@ -27,9 +27,9 @@ crate::table! {
         /// How many requests one node can serve. Further ones fail.
         pub(super) capacity: Option<Frequency> = optional().such_as("50/s").or("no limit"),
         /// The share of clients that stay with a leader until it stops, and reach it in a partition.
-        pub(super) local_share: f64 = default(0.0).between(0, 1),
+        pub local_share: f64 = default(0.0).between(0, 1),
         /// Whether a successor lacks all that a leader has accepted since it was cut off.
-        pub(super) async_replication: bool = default(false),
+        pub async_replication: bool = default(false),
         /// Whether the storage rejects the writes of a leader that has a successor.
         pub fencing_tokens: bool = default(false),
         #[serde(skip)]
@@ -143,6 +143,10 @@ impl Clients {
         if self.learn_after > Span::ZERO && self.actions.remove.is_none() {
             let reason = "`learn_after` has no effect, because no node is taken out of service";
             table.report("learn_after", reason, "write remove = {} in [actions], or delete learn_after");
+        }
+        if self.retries > 0 && self.members == 1 {
+            let reason = "`retries` has no effect, because there is no other node";
+            table.report("retries", reason, "use at least two nodes, or delete retries");
         }
         let needed = self.rate.per_second() / f64::from(self.members);
         if self.capacity.is_some_and(|capacity| capacity.per_second() < needed) {

@@ -156,6 +156,9 @@ pub struct ActiveFault {
     /// What it does.
     #[serde(flatten)]
     pub effect: FaultEffect,
+    /// Whether it is the crash by which an action restarts or fences the node.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub by_action: bool,
 }
 
 /// A new opinion and its reason.

@@ -143,8 +143,12 @@ pub struct NetworkPartition {
 impl NetworkPartition {
     /// The nodes that it separates from the rest: those that are isolated, or those outside the largest side.
     pub(crate) fn cut_off(&self, affected: Option<NodeId>) -> Vec<NodeId> {
-        let size = |side: usize| self.sides[side].iter().map(ExactSizeIterator::len).sum::<usize>();
-        let largest = (0..self.sides.len()).max_by_key(|side| size(*side)).filter(|_| self.sides.len() > 1);
+        // Of equal sides, the one with the last node counts. That is a monitor, if there is one.
+        let rank = |side: &usize| {
+            let ranges = self.sides[*side].iter();
+            (ranges.clone().map(ExactSizeIterator::len).sum::<usize>(), ranges.map(|range| range.end).max())
+        };
+        let largest = (0..self.sides.len()).max_by_key(rank).filter(|_| self.sides.len() > 1);
         let others = self.sides.iter().enumerate().filter(|(side, _)| Some(*side) != largest);
         let nodes = others.flat_map(|(_, ranges)| ranges.iter().cloned().flatten()).map(NodeId);
         nodes.chain(affected.filter(|_| self.sides.is_empty())).collect()

@@ -1,14 +1,14 @@
 //! What happened to each node in a run, as periods of time. It has no messages, so it works with the fast path.
 
 use std::collections::BTreeMap;
-use std::ops::{Range, RangeInclusive};
+use std::ops::Range;
 
 use super::cluster::NodeId;
 use super::fault_effect::PauseScope;
 use crate::units::time::Time;
 
 /// Something that is true of a node for a while.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Status {
     /// A partition separates it from the rest of the cluster.
     CutOff,
@@ -20,7 +20,7 @@ pub enum Status {
     Crashed {
         /// Whether the host answers "connection refused".
         refuses_connections: bool,
-        /// Whether an action has ended it although it worked.
+        /// Whether an action has ended it because of a false positive.
         by_mistake: bool,
     },
     /// The cluster has marked it down.
@@ -31,49 +31,56 @@ pub enum Status {
 
 /// The periods of all nodes. One that has not ended lasts until [`Time::AFTER_ANY_RUN`].
 #[derive(Clone, Debug, Default)]
-pub struct History {
-    /// By node, in the order in which they began.
-    periods: BTreeMap<NodeId, Vec<(Status, Range<Time>)>>,
-    /// The periods that have not ended: their position, and the number of partitions that cause them.
-    open: BTreeMap<(NodeId, Status), (usize, u32)>,
+pub struct History(BTreeMap<NodeId, NodeHistory>);
+
+#[derive(Clone, Debug, Default)]
+struct NodeHistory {
+    /// In the order in which they began.
+    periods: Vec<(Status, Range<Time>)>,
+    /// The positions of those that have not ended.
+    open: Vec<usize>,
+    /// The number of partitions that cut the node off.
+    partitions: u32,
 }
 
 impl History {
     /// The nodes to which something happened, each with its periods.
     pub fn nodes(&self) -> impl Iterator<Item = (NodeId, &[(Status, Range<Time>)])> {
-        self.periods.iter().map(|(node, periods)| (*node, &periods[..]))
+        self.0.iter().map(|(node, history)| (*node, &history.periods[..]))
     }
 
-    /// A status begins, unless the node has it already.
+    /// A status begins, unless the node has it already. A crash ends whatever was true of the process.
     pub(super) fn begin(&mut self, node: NodeId, status: Status, now: Time) {
-        let periods = self.periods.entry(node).or_default();
-        let (_, partitions) = self.open.entry((node, status)).or_insert_with(|| {
-            periods.push((status, now..Time::AFTER_ANY_RUN));
-            (periods.len() - 1, 0)
-        });
-        *partitions += u32::from(status == Status::CutOff);
+        let history = self.0.entry(node).or_default();
+        history.partitions += u32::from(status == Status::CutOff);
+        if let Status::Crashed { .. } = status {
+            history.end(|other| !matches!(other, Status::CutOff | Status::MarkedDown), now);
+        }
+        if history.open.iter().all(|position| history.periods[*position].0 != status) {
+            history.open.push(history.periods.len());
+            history.periods.push((status, now..Time::AFTER_ANY_RUN));
+        }
     }
 
     /// A status ends, unless another partition still cuts the node off.
     pub(super) fn end(&mut self, node: NodeId, status: Status, now: Time) {
-        match self.open.get_mut(&(node, status)) {
-            Some((_, partitions @ 2..)) => *partitions -= 1,
-            _ => self.end_all(node, status..=status, now),
+        let Some(history) = self.0.get_mut(&node) else { return };
+        history.partitions -= u32::from(status == Status::CutOff);
+        match status {
+            Status::CutOff if history.partitions > 0 => (),
+            // Of several crashes, another one than the first can end last.
+            Status::Crashed { .. } => history.end(|other| matches!(other, Status::Crashed { .. }), now),
+            _ => history.end(|other| other == status, now),
         }
     }
+}
 
-    /// The process of a node ends or starts. That ends whatever was true of the process before.
-    pub(super) fn end_process(&mut self, node: NodeId, now: Time) {
-        let last_crash = Status::Crashed { refuses_connections: true, by_mistake: true };
-        self.end_all(node, Status::Paused(PauseScope::Process)..=last_crash, now);
-        self.end(node, Status::Leading, now);
-    }
-
-    fn end_all(&mut self, node: NodeId, statuses: RangeInclusive<Status>, now: Time) {
-        let keys = (node, *statuses.start())..=(node, *statuses.end());
-        while let Some((&key, &(position, _))) = self.open.range(keys.clone()).next() {
-            self.open.remove(&key);
-            self.periods.entry(node).or_default()[position].1.end = now;
-        }
+impl NodeHistory {
+    fn end(&mut self, ends: impl Fn(Status) -> bool, now: Time) {
+        self.open.retain(|position| {
+            let (status, period) = &mut self.periods[*position];
+            period.end = if ends(*status) { now } else { period.end };
+            period.end != now
+        });
     }
 }

@@ -127,6 +127,8 @@ pub(crate) struct Scorer {
     new_verdicts: Vec<NodeId>,
     /// The nodes that an action has killed, and since when they are down.
     killed: BTreeMap<NodeId, Time>,
+    /// Whether the last verdict that has killed a node was a false positive.
+    false_verdicts: BTreeMap<NodeId, bool>,
     /// Set if the run keeps it.
     pub history: Option<History>,
     /// What happens to a followed subject counts for all members that it stands for.
@@ -172,6 +174,7 @@ impl Scorer {
             open_crashes: BTreeMap::new(),
             new_verdicts: Vec::new(),
             killed: BTreeMap::new(),
+            false_verdicts: BTreeMap::new(),
             history: None,
             followed: Rc::default(),
             outcome,

@@ -11,13 +11,13 @@ use super::pareto::pareto_front;
 use super::setup::{list_text, range_text};
 use crate::metrics::Metric;
 use crate::report::chart::NumberAxis;
-use crate::statistics::{Bounds, Estimate};
+use crate::statistics::{Bounds, Estimate, Interval};
 use crate::units::numbers::{byte_rate, counted, how_often, short_duration, short_number, sort_by_number};
 
 pub(super) use clients::FAILED_PER_MONTH;
 
 /// The metrics that are shown of each alternative.
-const MAIN_METRICS: [Metric; 22] = [
+const MAIN_METRICS: [Metric; 23] = [
     Metric::FollowedNodes,
     Metric::Detected,
     Metric::Undetected,
@@ -32,6 +32,7 @@ const MAIN_METRICS: [Metric; 22] = [
     Metric::StuckDown,
     MESSAGES.metric,
     BYTES.metric,
+    Metric::RepeatedRestarts,
     Metric::Failovers,
     Metric::UnfinishedFailovers,
     Metric::FailoverMean,
@@ -186,13 +187,12 @@ impl Alternatives<'_> {
             self.all.iter().any(|one| one.metrics.has_estimated_faults).then(|| ESTIMATED.to_owned()),
         ];
         let cost = self.range(BYTES, byte_rate).map(|range| format!("The cost is {range}."));
-        sentences
-            .into_iter()
-            .flatten()
-            .chain(self.failover_sentences())
-            .chain(cost)
-            .collect::<Vec<_>>()
-            .join(" ")
+        let mut sentences: Vec<String> = sentences.into_iter().flatten().collect();
+        // What differs comes first.
+        let position = if self.varies(DETECTION) { sentences.len() } else { 0 };
+        sentences.splice(position..position, self.client_sentences());
+        sentences.extend(cost);
+        sentences.join(" ")
     }
 
     fn false_positive_sentence(&self) -> Option<String> {
@@ -320,9 +320,12 @@ impl Alternatives<'_> {
             among.iter().filter_map(|index| Some((*index, self.estimate(*index, criterion)?))).collect();
         let extreme = |&(index, estimate): &(usize, Estimate)| {
             let is_tied = |(other_index, other): &&(usize, Estimate)| {
-                let are_apart = estimate
-                    .interval
-                    .zip(other.interval)
+                // A sum that is zero in all runs has no interval.
+                let interval = |of: Estimate| {
+                    of.interval.or((of.value == 0.0).then_some(Interval { low: 0.0, high: 0.0 }))
+                };
+                let are_apart = interval(estimate)
+                    .zip(interval(*other))
                     .is_some_and(|(one, other)| one.high < other.low || other.high < one.low);
                 !(differ(estimate.value, other.value)
                     && (are_apart || (self.pairs_differ)([index, *other_index], criterion.metric)))

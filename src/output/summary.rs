@@ -149,7 +149,7 @@ const MAIN_METRICS: [Metric; 19] = [
 ];
 
 /// Columns that are added if a count is not zero, with this count. The main columns alone would mislead then.
-const CONDITIONAL_COLUMNS: [(Metric, Metric); 7] = [
+const CONDITIONAL_COLUMNS: [(Metric, Metric); 9] = [
     (Metric::DetectedMean, Metric::Undetected),
     (Metric::StuckDown, Metric::StuckDown),
     (Metric::Leaderless, Metric::Leaderless),
@@ -157,6 +157,8 @@ const CONDITIONAL_COLUMNS: [(Metric, Metric); 7] = [
     (Metric::SplitBrain, Metric::SplitBrain),
     (Metric::UnfinishedFailovers, Metric::UnfinishedFailovers),
     (Metric::ConflictingWrites, Metric::ConflictingWrites),
+    (Metric::ConflictingWrites, Metric::RejectedWrites),
+    (Metric::RejectedWrites, Metric::RejectedWrites),
 ];
 
 /// Chooses the columns that CSV has of a table of metrics. It must see all rows.

@@ -307,6 +307,21 @@ impl<'a> IncidentContext<'a> {
         Some(node) == self.observer
     }
 
+    /// Whether the subject hangs at this time.
+    fn subject_hangs(&self, time: Time) -> bool {
+        let hang = self.last_fault(Some(self.subject), time, |effect| matches!(effect, FaultEffect::Hang));
+        hang.is_some_and(|hang| time <= hang.until)
+    }
+
+    /// Whether an action kills the subject at this time.
+    fn subject_is_killed(&self, time: Time) -> bool {
+        let crash =
+            self.last_fault(Some(self.subject), time, |effect| matches!(effect, FaultEffect::Crash { .. }));
+        crash.is_some_and(|crash| {
+            crash.from == time && matches!(&crash.event, Event::FaultStarted(fault) if fault.by_action)
+        })
+    }
+
     /// The last fault that began before `time`, with this effect on `node`, or on the network.
     fn last_fault(
         &self,

@@ -133,13 +133,15 @@ impl Scenario {
     }
 
     /// Whether the runs stand for the long term: each fault has a rate, and they contain it at least ten times.
+    /// No node may stay away for good.
     pub(crate) fn shows_long_term(&self) -> bool {
+        let simulated = self.duration.seconds() * f64::from(self.replications);
         let is_common = |fault: &FaultConfig| {
-            let starts = fault.implementation().expected_events(&self.cluster(), self.duration) / 2.0;
-            fault.has_rate() && starts * f64::from(self.replications) >= 10.0
+            fault.long_term_rate(&self.cluster()).is_some_and(|rate| rate * simulated >= 10.0)
         };
         let is_permanent = |fault: &FaultConfig| fault.as_permanent(self.warmup..self.duration).is_some();
-        self.faults.iter().all(|fault| is_common(fault) || is_permanent(fault))
+        self.restart_policy().is_none_or(|restart| restart.takes < self.duration)
+            && self.faults.iter().all(|fault| is_common(fault) || is_permanent(fault))
     }
 
     /// The words with which results name the conditions: `on a quiet network`.

@@ -58,7 +58,22 @@ impl Scenario {
                 "the probe_timeout of {timeout} is shorter than most round trips: living nodes will be declared dead"
             ));
         }
+        warnings.extend(self.lease_warning());
         warnings
+    }
+
+    fn lease_warning(&self) -> Option<String> {
+        let TopologyConfig::Lease(lease) = &self.topology else { return None };
+        let (deadline, time_to_stop) = (lease.renew_deadline, lease.time_to_stop());
+        if 2.0 * self.network.default.latency.quantile(0.5) > deadline.seconds() {
+            return Some(format!(
+                "the renew_deadline of {deadline} is shorter than most round trips: no node can keep the lease"
+            ));
+        }
+        let duration = self.detector_silence()?.min;
+        (duration < time_to_stop).then(|| {
+            format!("a leader that is cut off needs up to {time_to_stop} to stop, but its lease expires after {duration}: there can be two leaders")
+        })
     }
 
     /// Whether the timeout expires between two heartbeats, even if none is lost.
@@ -105,7 +120,7 @@ impl Scenario {
     /// A warning about a fault.
     fn fault_warning(&self, fault: &FaultConfig) -> Option<String> {
         match fault {
-            FaultConfig::Pause(_) if self.has_no_effect(fault) => {
+            FaultConfig::Pause(_) if self.has_no_effect(fault) && self.clients.is_none() => {
                 Some(
                     "a pause of the application has no effect here, because the rest of the process keeps sending \
                      heartbeats; to change that, use topology kind \"pull\" with answered_by = \"application\""

@@ -26,7 +26,7 @@ crate::table! {
         #[serde(flatten)]
         heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
         /// The holder stops leading if it has tried in vain to renew the lease for this long.
-        renew_deadline: Span = optional::<Span>().above(0).or("`interval`")
+        pub renew_deadline: Span = optional::<Span>().above(0).or("`interval`")
             => renew_deadline.unwrap_or(heartbeat_schedule.interval),
         /// How long it still accepts writes after it has given up.
         demotion_takes: Span = default(Span::ZERO),
@@ -85,9 +85,11 @@ pub(crate) struct Member {
     leads: bool,
     /// The newest record that it has seen.
     record: Option<Record>,
+    /// When it saw that record first.
+    seen_at: Time,
     /// Whether its own detector says that the lease in this record has expired.
     has_expired: bool,
-    /// Since when it has tried to renew the lease, if it leads. Otherwise, when it last asked for it.
+    /// Since when it has tried to renew the lease, if it leads. Otherwise, since when it has asked for it.
     trying_since: Option<Time>,
     /// Whether it has given up a lease that the store still had in its name.
     has_given_up: bool,
@@ -96,15 +98,16 @@ pub(crate) struct Member {
 }
 
 impl Lease {
-    fn check(&mut self, table: &TableReader<'_>, context: &TopologyReadContext<'_>) {
+    fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
         if let Some(MinMax { min, max }) = self.poll_every.filter(|range| range.min > range.max) {
             let reason = format!("the shortest time {min} is longer than the longest {max}");
             table.report("poll_every", reason, "write the shorter one first");
         }
-        if self.poll_every.is_some() && context.members == Some(1) {
-            let reason = "a single node has no candidate that could see its lease expire";
-            table.report("poll_every", reason, "use at least two nodes, or delete poll_every");
-        }
+    }
+
+    /// The longest time from the last renewal of a holder until it has stopped leading, if its clock is right.
+    pub(crate) fn time_to_stop(&self) -> Span {
+        self.heartbeat_schedule.interval_range().max + self.renew_deadline + self.demotion_takes
     }
 
     fn store_watches(&self) -> bool {
@@ -126,31 +129,49 @@ impl Lease {
         send_to_store(context, Message::Renew);
     }
 
+    /// Asks for the lease. The reply to an earlier request still counts.
+    fn acquire(&self, member: &mut Member, context: &mut impl Context<Self>, record: Record) {
+        let now = context.now();
+        member.trying_since =
+            member.trying_since.filter(|since| now - *since < self.renew_deadline).or(Some(now));
+        send_to_store(context, Message::Acquire(record.written));
+    }
+
+    /// Whether a candidate may take the lease. It cannot watch itself, so it waits for its own former process to stop.
+    fn may_take(&self, member: &Member, context: &impl Context<Self>, record: Record) -> bool {
+        let is_mine = record.holder == Some(context.me());
+        member.has_expired || is_mine && context.now() - member.seen_at > self.time_to_stop()
+    }
+
     /// A member receives the record of the store.
     fn on_record(&self, member: &mut Member, context: &mut impl Context<Self>, record: Record) {
         let (me, previous) = (context.me(), member.record);
         if previous.is_some_and(|previous| previous.written > record.written) {
             return;
         }
-        member.record = Some(record);
-        let is_mine = record.holder == Some(me);
+        let (is_mine, is_new) = (record.holder == Some(me), previous != Some(record));
+        if is_new {
+            (member.record, member.seen_at) = (Some(record), context.now());
+        }
         let is_answer = is_mine && member.trying_since.is_some_and(|since| since <= record.written);
         if is_answer {
             self.on_lease_granted(member, context);
         } else if member.leads && !is_mine && self.store_watches() {
             stop_leading(member, context);
+        } else if !member.leads && !is_mine && is_new {
+            member.trying_since = None;
         }
         if member.has_given_up && (member.leads || !is_mine) {
             member.has_given_up = false;
             context.declare_alive(me);
         }
-        if !self.store_watches() && previous != Some(record) {
+        if !self.store_watches() && is_new {
             watch_holder(member, context, previous.and_then(|previous| previous.holder), record);
         }
         // A store that ends leases itself also gives one back to the node in whose name it still is.
-        let is_candidate = !member.leads && !member.is_demoting;
+        let is_candidate = !member.leads && !member.is_demoting && !is_answer;
         if is_candidate && (record.holder.is_none() || is_mine && self.store_watches()) {
-            acquire(member, context, record);
+            self.acquire(member, context, record);
         }
     }
 
@@ -168,11 +189,6 @@ impl Lease {
 
 fn send_to_store(context: &mut impl Context<Lease>, message: Message) {
     context.send(context.cluster().monitor(0), message);
-}
-
-fn acquire(member: &mut Member, context: &mut impl Context<Lease>, record: Record) {
-    member.trying_since = Some(context.now());
-    send_to_store(context, Message::Acquire(record.written));
 }
 
 fn stop_leading(member: &mut Member, context: &mut impl Context<Lease>) {
@@ -263,7 +279,9 @@ impl Topology for Lease {
                 self.schedule_poll(context);
                 match member.record {
                     _ if member.leads || member.is_demoting => (),
-                    Some(record) if member.has_expired => acquire(member, context, record),
+                    Some(record) if self.may_take(member, context, record) => {
+                        self.acquire(member, context, record)
+                    }
                     _ => send_to_store(context, Message::Read),
                 }
             }

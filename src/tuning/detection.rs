@@ -106,7 +106,7 @@ fn has_special_crashes(scenario: &Scenario) -> bool {
 fn simulated_members(scenario: &Scenario) -> u32 {
     let cluster = scenario.cluster();
     cluster.members.min(match scenario.topology_model().detection {
-        _ if !scenario.network.links.is_empty() => u32::MAX,
+        _ if !scenario.network.links.is_empty() || scenario.clients.is_some() => u32::MAX,
         // Only the observers of a peer matter.
         DetectionModel::Observers { observers, .. } if cluster.monitors == 0 => observers + 1,
         _ => u32::MAX,
@@ -148,7 +148,13 @@ fn crash_experiment(scenario: &Scenario, goal: &DetectionGoal, needed: u64, expe
     let mut changes = Vec::from_iter(
         (members < scenario.cluster().members).then(|| format!("cluster={{nodes={members}}}")),
     );
-    let runs = if goal.statistic == Statistic::Mean { 4 * RUNS } else { RUNS };
+    let runs = match goal.statistic {
+        // A node that an action has killed may not be back for another crash.
+        _ if scenario.restart_policy().is_some() => rounds.min(needed),
+        Statistic::Mean => 4 * RUNS,
+        Statistic::Quantile(_) => RUNS,
+    };
+    let rounds = if scenario.restart_policy().is_some() { runs } else { rounds };
     let learning = if scenario.detector.kind.implementation().learns() { 100.0 } else { 10.0 };
     let policy = scenario.verdict.policy;
     let recovery =

@@ -304,6 +304,10 @@ fn each_scenario_answers_its_question_in_the_first_line() {
     for (command, start) in [
         ("run hung-node", "No hung node is detected"),
         ("run restart-loop", "A restart loop:"),
+        (
+            "sweep circuit-breaker --sweep clients.retries=0,1",
+            "The number of failed requests per run is 0 (retries 1) to 30.8",
+        ),
         ("run circuit-breaker", "Requests succeed again 1.2 s after a fault"),
         ("run paused-lease-holder", "An old leader accepts 9"),
         (
@@ -403,6 +407,7 @@ fn settings_that_make_no_sense_together_get_an_error_that_says_what_to_write() {
         ("hung-node", "clients.capacity=10/s", "write at least \"20/s\""),
         ("hung-node", "clients.fencing_tokens=true", "delete fencing_tokens"),
         ("hung-node", "clients.local_share=0.5", "delete local_share"),
+        ("fencing", "clients.capacity=500/s", "delete capacity"),
         ("restart-loop", "clients.learn_after=1s", "write remove = {} in [actions]"),
         ("restart-loop", "actions.fence.after=1s", "delete restart"),
         ("restart-loop", "actions.restart.again_after=1ms", "write at least \"100ms\""),
@@ -420,5 +425,97 @@ fn settings_that_make_no_sense_together_get_an_error_that_says_what_to_write() {
             "{scenario} {change}: {}",
             output.stderr
         );
+    }
+}
+
+/// Cases in which the usual order of events does not hold.
+#[test]
+fn clients_stay_with_what_works() {
+    const LATE_PROMOTION: &str =
+        "actions={fence={after='2s',takes='3s'},fail_over={after='10s',demote_after='10s'}}";
+    const SLOW_NETWORK: &str = "network.latency={kind='constant',value='600ms'}";
+    compare(&[
+        // No node is left to turn to.
+        ("circuit-breaker", &["faults.0.nodes=all"], &[("failovers", 0.0), ("unfinished_failovers", 4.0)]),
+        // The verdict is withdrawn before the standby is promoted. The fence still comes, 2 s after it.
+        (
+            "fencing",
+            &["faults=[{kind='pause',nodes='n0',at='1m',for='5.5s'}]"],
+            &[
+                ("failed_requests_pause", 450.0),
+                ("failed_requests_false_positive", 100.0),
+                ("conflicting_writes", 0.0),
+            ],
+        ),
+        (
+            "fencing",
+            &[
+                "actions={fail_over={after='3s'}}",
+                "faults.0={kind='partition',isolate='m0',at='1m',for='6s'}",
+            ],
+            &[("conflicting_writes", 0.0), ("failed_requests", 0.0)],
+        ),
+        (
+            "fencing",
+            &[LATE_PROMOTION, "faults=[{kind='crash',nodes='n0',at='1m'}]"],
+            &[("conflicting_writes", 0.0), ("failover_s_mean", 16.5)],
+        ),
+        (
+            "fencing",
+            &["faults.0={kind='partition',groups=['m0','n0'],at='1m',for='1m'}"],
+            &[("failed_requests", 3050.0)],
+        ),
+        // Several requests for the lease are on their way at once.
+        ("paused-lease-holder", &["faults=[]", SLOW_NETWORK], &[("leaderless_s", 0.0), ("elections", 0.0)]),
+        // The store forgets the lease while its holder is cut off.
+        (
+            "paused-lease-holder",
+            &[
+                "topology.demotion_takes=3s",
+                "faults=[{kind='crash',nodes='m0',at='1m',for='0.2s'},{kind='partition',isolate='leader',at='59s',for='40s'}]",
+            ],
+            &[("two_leaders_s", 0.0), ("elections", 1.0)],
+        ),
+        (
+            "kubernetes-leader-election",
+            &["cluster.nodes=1", "faults=[{kind='crash',nodes='n0',at='3m',for='5s'}]"],
+            &[("failovers", 1.0), ("unfinished_failovers", 0.0)],
+        ),
+        // The node runs for a second between its restarts. The hang is still their reason.
+        ("restart-loop", &["actions.restart.again_after=41s"], &[("failed_requests_false_positive", 0.0)]),
+    ]);
+}
+
+#[test]
+fn failed_requests_per_month_need_faults_that_go_on() {
+    const RESTART: &str = "actions={restart={takes='10s'}}";
+    for (crash, actions, has_value) in [
+        ("mtbf='2m',for='30s'", "actions={remove={}}", true),
+        ("mtbf='2m',for='5m'", RESTART, true),
+        ("mtbf='2m'", "actions={remove={}}", false),
+        ("mtbf='2m',for='30s'", "actions={fence={}}", false),
+        ("mtbf='2d',for='30s'", RESTART, false),
+        ("every='1m',for='30s'", RESTART, false),
+    ] {
+        let faults = format!("faults=[{{kind='crash',nodes='each',{crash}}}]");
+        let output =
+            hbsim_ok(&["run", "hung-node", "--set", &faults, "--set", actions, "--format", "csv"]).stdout;
+        assert_eq!(output.contains("failed_requests_per_month"), has_value, "{crash} {actions}");
+    }
+}
+
+#[test]
+fn why_and_warnings_name_shallow_checks_actions_and_unsafe_leases() {
+    for (command, expected) in [
+        ("why hung-node", "Only a deep check finds it"),
+        ("why restart-loop", "must wait, because n0 hangs"),
+        ("why fencing", "Then an action killed n0."),
+        ("trace fencing", "\"by_action\":true"),
+        ("check paused-lease-holder --set topology.renew_deadline=1m", "there can be two leaders"),
+        ("check paused-lease-holder --set topology.renew_deadline=1ms", "no node can keep the lease"),
+    ] {
+        let output = hbsim_ok(&command.split(' ').collect::<Vec<_>>());
+        let text = (output.stdout + &output.stderr).replace('\n', " ");
+        assert!(shows(&text, expected), "{command}: {text}");
     }
 }

@@ -16,8 +16,8 @@ use crate::units::time::{Span, Time};
 pub(super) struct OpenCrash {
     /// `declared` is set as soon as it is final.
     record: CrashRecord,
-    /// Whether an action has killed a node that worked. Such a crash does not count.
-    is_mistake: bool,
+    /// Whether an action has killed a node that had not failed. Such a crash does not count.
+    is_by_action: bool,
     /// Detections up to this time are final.
     final_until: Option<Time>,
     /// Final detections that their observers have forgotten.
@@ -36,10 +36,10 @@ struct Detection {
 }
 
 impl OpenCrash {
-    fn new(record: CrashRecord, is_mistake: bool) -> OpenCrash {
+    fn new(record: CrashRecord, is_by_action: bool) -> OpenCrash {
         OpenCrash {
             record,
-            is_mistake,
+            is_by_action,
             final_until: None,
             forgotten: BTreeMap::new(),
             marked_up_since: None,
@@ -233,7 +233,7 @@ impl Scorer {
 
     pub(super) fn close_crash(&mut self, mut open: OpenCrash, observers: &[NodeId], now: Time) {
         let mut crash = open.record;
-        if crash.at < self.count_from || open.is_mistake {
+        if crash.at < self.count_from || open.is_by_action {
             return;
         }
         let not_before_crash = |time: Time| time.max(crash.at);

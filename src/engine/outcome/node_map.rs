@@ -87,6 +87,7 @@ impl<V> NodeMap<V> {
     pub(super) fn nodes(&self) -> Vec<NodeId> {
         match self {
             NodeMap::Tree(tree) => tree.keys().copied().collect(),
+            NodeMap::Table { entries: 0, .. } => Vec::new(),
             NodeMap::Table { slots, .. } => {
                 (0..).zip(slots).filter(|(_, slot)| slot.is_some()).map(|(node, _)| NodeId(node)).collect()
             }

@@ -30,18 +30,22 @@ impl Scorer {
 
     /// An action is about to kill a node. That is no crash which observers have to detect.
     pub(crate) fn node_killed(&mut self, node: NodeId, is_repeated: bool, now: Time) {
-        let works = !self.has_failed(node);
+        // The first restart of a loop decides what its reason is.
+        if !is_repeated {
+            self.false_verdicts.insert(node, !self.has_failed(node));
+        }
+        let is_unnecessary = !is_repeated && !self.has_failed(node);
         self.killed.entry(node).or_insert(now);
         if let Some(restarts) = self.outcome.restarts.as_mut().filter(|_| now >= self.count_from) {
             restarts.count += 1;
-            restarts.unnecessary += u64::from(works && !is_repeated);
+            restarts.unnecessary += u64::from(is_unnecessary);
             restarts.repeated += u64::from(is_repeated);
         }
     }
 
-    /// Whether an action is killing a node that works.
+    /// Whether an action is killing a node because of a false positive.
     pub(crate) fn is_killed_by_mistake(&self, node: NodeId) -> bool {
-        self.killed.contains_key(&node) && !self.has_failed(node)
+        self.killed.contains_key(&node) && self.false_verdicts[&node]
     }
 
     /// A node runs again, or the run ends.

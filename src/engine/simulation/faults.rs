@@ -5,6 +5,7 @@
 use std::sync::Arc;
 
 use super::paused_nodes::{PausedNode, TimerPosition};
+use super::restarts::fault_id_of_action;
 use super::state::SimulationState;
 use super::{EventLoop, EventOf, InFlight, ScheduledEvent};
 use crate::engine::cluster::NodeId;
@@ -60,7 +61,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         if !has_effect {
             return;
         }
-        state.log(Event::FaultStarted(ActiveFault { id: fault_id, node, effect: effect.clone() }));
+        state.log(Event::FaultStarted(active_fault(fault_id, node, effect)));
         state.add_to_history(node, effect, true);
         match (effect, node.zip(node_index)) {
             (FaultEffect::Crash { refuses_connections }, Some((node, node_index))) => {
@@ -111,7 +112,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         if !has_ended {
             return;
         }
-        state.log(Event::FaultEnded(ActiveFault { id: fault_id, node, effect: effect.clone() }));
+        state.log(Event::FaultEnded(active_fault(fault_id, node, effect)));
         state.add_to_history(node, effect, false);
         match (effect, node.zip(node_index)) {
             (FaultEffect::Crash { .. }, Some((node, node_index))) => self.node_restarted(node, node_index),
@@ -358,7 +359,6 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             match (effect, node) {
                 (&FaultEffect::Crash { refuses_connections }, Some(node)) => {
                     let by_mistake = scorer.is_killed_by_mistake(node);
-                    scorer.history.iter_mut().for_each(|history| history.end_process(node, self.now));
                     scorer.record(
                         node,
                         Status::Crashed { refuses_connections, by_mistake },
@@ -506,6 +506,10 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             scheduler.check_table(detector.id, node_index, detector.reschedule_table_check(node_index, now));
         }
     }
+}
+
+fn active_fault(id: u64, node: Option<NodeId>, effect: &FaultEffect) -> ActiveFault {
+    ActiveFault { id, node, effect: effect.clone(), by_action: node.map(fault_id_of_action) == Some(id) }
 }
 
 /// In parts per million. A clock never stops, however many faults slow it down.

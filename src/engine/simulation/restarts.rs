@@ -26,6 +26,11 @@ pub(super) enum RestartStep {
     KillAgain,
 }
 
+/// Planned faults have far lower numbers.
+pub(super) fn fault_id_of_action(node: NodeId) -> u64 {
+    u64::MAX - u64::from(node.0)
+}
+
 impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
     /// Schedules a restart for each new verdict, unless the last restart of that node is not over.
     #[cold]
@@ -70,14 +75,13 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         if let Some(delay) = policy.again_after {
             state.schedule(now + delay, ScheduledEvent::Restart(node, RestartStep::KillAgain));
         }
-        // Planned faults have far lower numbers.
-        let fault_id = u64::MAX - u64::from(node.0);
+        let fault_id = fault_id_of_action(node);
         if !state.active_faults.contains_key(&fault_id) {
             self.start_fault(fault_id, FaultTarget::Node(node), &policy.crash);
         }
     }
 
-    /// A restart also ends the crash that was its reason.
+    /// A restart ends all crashes of the node, such as the one that was its reason.
     fn end_crashes(&mut self, node: NodeId) {
         let crashes = self.state.active_faults.iter().filter(|(_, (affected, effect))| {
             *affected == Some(node) && matches!(effect, FaultEffect::Crash { .. })

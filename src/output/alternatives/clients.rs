@@ -13,11 +13,13 @@ pub(in crate::output) const FAILED_PER_MONTH: Criterion = Criterion {
     label: "failed requests per month",
     format: request_count,
 };
+const FAILED_PER_RUN: Criterion =
+    Criterion { metric: Metric::FailedRequests, label: "failed requests per run", format: request_count };
 const FAILOVER: Criterion =
     Criterion { metric: Metric::FailoverMean, label: "mean failover time", format: short_duration };
 
 impl Alternatives<'_> {
-    pub(super) fn all_have(&self, metric: Metric) -> bool {
+    fn all_have(&self, metric: Metric) -> bool {
         self.all.iter().all(|one| one.metrics.estimate(metric).is_some())
     }
 
@@ -58,18 +60,32 @@ impl Alternatives<'_> {
         sentences
     }
 
-    /// The failover times and the conflicting writes, if all alternatives have clients.
-    pub(super) fn failover_sentences(&self) -> Vec<String> {
-        let conflicting = self.matching(|metrics| metrics.has_any(Metric::ConflictingWrites));
-        let conflicts = (!conflicting.is_empty())
-            .then(|| format!("An old leader accepts conflicting writes ({}).", self.names(&conflicting)));
-        let range = self.range(FAILOVER, short_duration).filter(|_| self.all_have(FAILOVER.metric));
-        let failover = range.map(|range| format!("Requests succeed again on average after {range}."));
-        [conflicts, failover].into_iter().flatten().collect()
+    /// What differs for the clients, if all alternatives have some.
+    pub(super) fn client_sentences(&self) -> Vec<String> {
+        let warning = |metric, text: &str| {
+            let affected = self.matching(|metrics| metrics.has_any(metric));
+            (!affected.is_empty()).then(|| format!("{text} ({}).", self.names(&affected)))
+        };
+        let range = |criterion: Criterion| {
+            self.range(criterion, criterion.format)
+                .filter(|_| self.all_have(criterion.metric) && self.varies(criterion))
+        };
+        let sentences = [
+            warning(Metric::RepeatedRestarts, "Nodes are restarted again before they are back"),
+            warning(Metric::ConflictingWrites, "An old leader accepts conflicting writes"),
+            range(FAILED_PER_RUN).map(|range| format!("The number of failed requests per run is {range}.")),
+            range(FAILOVER).map(|range| format!("Requests succeed again on average after {range}.")),
+        ];
+        sentences.into_iter().flatten().collect()
     }
 
-    /// Failover time, failed requests by cause, and conflicting writes.
-    pub(super) fn clients_table(&self, shown: &[usize]) -> ReportTable {
+    /// Failover time, failed requests by cause, and conflicting writes, for those that have clients.
+    pub(super) fn clients_table(&self, shown: &[usize]) -> Option<ReportTable> {
+        let has_clients = |index: &usize| self.estimate(*index, FAILED_PER_RUN).is_some();
+        let shown: Vec<usize> = shown.iter().copied().filter(has_clients).collect();
+        if shown.is_empty() {
+            return None;
+        }
         let per_month = self.all_have(FAILED_PER_MONTH.metric);
         let (failed, period) =
             if per_month { (FAILED_PER_MONTH.metric, "month") } else { (Metric::FailedRequests, "run") };
@@ -82,7 +98,7 @@ impl Alternatives<'_> {
         let total = format!("#failed\nrequests\nper {period}");
         let columns =
             ["#failover\ntime, mean", &total].into_iter().chain(counts.iter().map(|(name, _)| *name));
-        self.table(shown, &columns.collect::<Vec<_>>(), |one| {
+        Some(self.table(&shown, &columns.collect::<Vec<_>>(), |one| {
             let is_unfinished =
                 one.metrics.has_any(Metric::UnfinishedFailovers) && !one.metrics.has_any(Metric::Failovers);
             let mut cells = vec![
@@ -97,6 +113,6 @@ impl Alternatives<'_> {
                 counts.iter().map(|(_, metric)| one.cell(*metric, |count| request_count(count.value))),
             );
             cells
-        })
+        }))
     }
 }

@@ -35,7 +35,7 @@ impl Alternatives<'_> {
         shown.sort_unstable();
         let note = format!("The best {} of {} {}s are shown.", shown.len(), self.all.len(), self.noun);
         let note = (shown.len() < self.all.len()).then_some(Block::Note(note));
-        [Block::Table(self.clients_table(&shown))].into_iter().chain(note).collect()
+        self.clients_table(&shown).map(Block::Table).into_iter().chain(note).collect()
     }
 
     fn trade_off_overview(&self) -> Vec<Block> {
@@ -51,8 +51,7 @@ impl Alternatives<'_> {
             notes.push("< is the upper limit (95 %) where no false positive was seen.".to_owned());
         }
         let mut blocks = vec![Block::Table(self.main_table(&shown)), Block::Note(notes.join(" "))];
-        blocks
-            .extend(self.all_have(Metric::FailedRequests).then(|| Block::Table(self.clients_table(&shown))));
+        blocks.extend(self.clients_table(&shown).map(Block::Table));
         blocks
     }
 
@@ -92,7 +91,7 @@ impl Alternatives<'_> {
         });
         let is_long = shown.len() > OVERVIEW_ROWS;
         let main = (is_long || self.is_about_failed_requests()).then(|| self.main_table(&shown));
-        let clients = (is_long && self.all_have(Metric::FailedRequests)).then(|| self.clients_table(&shown));
+        let clients = self.clients_table(&shown).filter(|_| is_long);
         let tables = main.into_iter().chain(clients).chain([detection, false_positives]);
         let note = (shown.len() < self.all.len()).then(|| {
             Block::Note(format!(

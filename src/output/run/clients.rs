@@ -34,10 +34,13 @@ impl RunReport<'_> {
     fn writes_sentence(&self) -> Option<String> {
         let per_run = |metric| request_count(self.total(metric) / self.runs());
         if self.total(Metric::ConflictingWrites) > 0.0 {
-            Some(format!(
-                "An old leader accepts {} conflicting writes per run.",
-                per_run(Metric::ConflictingWrites)
-            ))
+            let writes = per_run(Metric::ConflictingWrites);
+            Some(match self.scenario.clients?.async_replication {
+                true => format!(
+                    "An old leader accepts {writes} writes per run that are lost, because its successor lacks them."
+                ),
+                false => format!("An old leader accepts {writes} conflicting writes per run."),
+            })
         } else if !self.is_about_clients() {
             None
         } else if self.total(Metric::RejectedWrites) > 0.0 {
@@ -57,9 +60,14 @@ impl RunReport<'_> {
         if finished == 0.0 {
             return (unfinished > 0.0).then(|| "After a fault, requests fail until the run ends.".to_owned());
         }
+        let requests = match self.scenario.clients?.local_share {
+            0.0 => "Requests",
+            1.0 => return None,
+            _ => "The requests of clients that are not local",
+        };
         let start = match self.value(Metric::FailoverMean)? {
-            0.0 => "Retries hide a fault from clients".to_owned(),
-            mean => format!("Requests succeed again {} after a fault on average", short_duration(mean)),
+            0.0 => "After a fault, retries go to another node at once".to_owned(),
+            mean => format!("{requests} succeed again {} after a fault on average", short_duration(mean)),
         };
         // A few faults are only too close to the end of the run.
         Some(match unfinished > 0.1 * finished {

@@ -236,19 +236,18 @@ fn curves_by_cause(settings: &Alternatives<'_>, across: &SweptKey<'_>) -> Option
     };
     let all = curve("all causes", FAILED_PER_MONTH.metric);
     let [at, fewest] = all.points.iter().copied().min_by(|one, other| one[1].total_cmp(&other[1]))?;
+    let y = number_axis(FAILED_PER_MONTH.label).fitted_to(all.points.iter().map(|[_, failed]| *failed));
     let mut curves = vec![all];
     for cause in FAILURE_CAUSES {
         let mut points = curve(cause.name, cause.per_month).points;
         // Smaller parts would stretch a logarithmic axis until the minimum is hard to see.
-        points.retain(|[_, failed]| *failed > 0.01 * fewest);
-        curves.extend((!points.is_empty()).then(|| Curve {
+        points.retain(|[_, failed]| !y.logarithmic || *failed > 0.01 * fewest);
+        curves.extend(points.iter().any(|[_, failed]| *failed > 0.0).then(|| Curve {
             name: cause.name.to_owned(),
             points,
             ..Curve::default()
         }));
     }
-    let y = number_axis(FAILED_PER_MONTH.label)
-        .fitted_to(curves.iter().flat_map(|curve| &curve.points).map(|[_, y]| *y));
     let vertical_lines = vec![VerticalLine { at, label: "fewest".to_owned() }];
     let sentences = settings.fewest_failed_sentences();
     Some(Chart {

@@ -55,9 +55,7 @@ pub(super) fn explain_crash(
     context: &IncidentContext<'_>,
 ) -> IncidentReport {
     let total = incident.outcome.crashes.len();
-    let is_hang = |effect: &FaultEffect| matches!(effect, FaultEffect::Hang);
-    let hangs =
-        context.last_fault(Some(crash.node), crash.at, is_hang).is_some_and(|hang| hang.from == crash.at);
+    let hangs = context.subject_hangs(crash.at);
     let (failed, recovered) =
         if hangs { ("began to hang", "worked again") } else { ("crashed", "restarted") };
     let result = match (crash.declared, crash.restarted) {
@@ -185,6 +183,14 @@ impl CrashExplanation<'_, '_> {
                 "Its observer {} crashed at {}. Another observer, such as a standby monitor, would help.",
                 self.context.name(observer),
                 self.context.clock.format(down.from)
+            );
+        }
+        if self.context.subject_hangs(crash.at)
+            && scenario.topology_properties().application_message.is_none()
+        {
+            return format!(
+                "The heartbeats of {subject} continue while it hangs. Only a deep check finds it: the topology \"pull\" \
+                 with answered_by = \"application\"."
             );
         }
         let timeout = scenario.detector_silence().filter(|_| !scenario.detector.is_disabled());

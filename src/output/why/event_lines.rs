@@ -101,6 +101,7 @@ impl EventDescriber<'_, '_> {
         let channel = channels.get(usize::from(message.channel)).filter(|_| channels.len() > 1);
         let over = channel.map_or(String::new(), |channel| format!(" over {}", channel.name));
         let kind = kind_text(message.kind);
+        let hangs = message.to == context.subject && context.subject_hangs(at);
         let (step, text) = if step == MessageStep::Sent {
             // The result of sending is part of the same line, unless something important happens in between.
             let sending = format!("{from} sends {} to {to}{over}", with_article(message.kind));
@@ -110,11 +111,11 @@ impl EventDescriber<'_, '_> {
                     let latency = format_duration(arrived - at);
                     (MessageStep::Received, format!("{sending}; it arrives {latency} later"))
                 }
-                Some((_, result)) => (result, format!("{sending}: it {}", step_text(result, &to))),
+                Some((_, result)) => (result, format!("{sending}: it {}", step_text(result, &to, hangs))),
             }
         } else {
             let sent = context.clock.format(message.sent);
-            (step, format!("the {kind} of {sent} from {from}{over} {}", step_text(step, &to)))
+            (step, format!("the {kind} of {sent} from {from}{over} {}", step_text(step, &to, hangs)))
         };
         let key = if is_between {
             format!("{step:?} {kind} {from} {to}{over}")
@@ -206,6 +207,7 @@ impl EventDescriber<'_, '_> {
             context.subject()
         );
         match (&fault.effect, starts) {
+            (FaultEffect::Crash { .. }, true) if fault.by_action => format!("an action kills {node}"),
             (FaultEffect::Crash { .. }, true) => format!("{node} crashes"),
             (FaultEffect::Crash { .. }, false) => format!("{node} restarts"),
             (FaultEffect::Hang, true) => format!("{node} hangs"),
@@ -245,7 +247,7 @@ pub(super) fn is_role_of_other(
 }
 
 /// What happens to a message, as the rest of a sentence about it.
-fn step_text(step: MessageStep, to: &str) -> String {
+fn step_text(step: MessageStep, to: &str, hangs: bool) -> String {
     match step {
         MessageStep::Sent => "is sent".to_owned(),
         MessageStep::Copied => "is duplicated by the network".to_owned(),
@@ -256,6 +258,7 @@ fn step_text(step: MessageStep, to: &str) -> String {
         MessageStep::AttemptBlocked => "is blocked by a partition, and TCP will send it again".to_owned(),
         MessageStep::ConnectionStalled => "must wait, because its connection is stalled".to_owned(),
         MessageStep::ConnectionClosed => "is dropped, because its connection is closed".to_owned(),
+        MessageStep::ReceiverPaused if hangs => format!("must wait, because {to} hangs"),
         MessageStep::ReceiverPaused => format!("must wait, because {to} is paused"),
         MessageStep::ReceiveBufferFull => {
             format!("is dropped, because {to} is paused and its receive buffer is full")

@@ -28,6 +28,9 @@ pub(super) fn explain_wrong_opinion(
     let total = incident.outcome.wrong_opinions_total();
     let ending = match ending {
         WrongOpinionEnd::Corrected => format!("Then {observer} trusted {subject} again."),
+        WrongOpinionEnd::SubjectCrashed if context.subject_is_killed(end) => {
+            format!("Then an action killed {subject}.")
+        }
         WrongOpinionEnd::SubjectCrashed => format!("Then {subject} really crashed."),
         WrongOpinionEnd::ObserverCrashed => format!("Then {observer} itself crashed."),
         WrongOpinionEnd::RunEnded => "Then the run ended.".to_owned(),
@@ -164,6 +167,11 @@ impl WrongOpinionExplanation<'_, '_> {
         let silent_since = self.silent_since().unwrap_or(Time::ZERO);
         let Some(returned) = next.map(|logged| logged.at) else {
             let silent_for = format_duration(self.wrong_opinion.end - silent_since);
+            if context.subject_is_killed(self.wrong_opinion.end) {
+                return format!(
+                    "{subject} was killed after {silent_for} of silence, so it is unknown which timeout would have been enough."
+                );
+            }
             return format!(
                 "No heartbeat from {subject} arrived while {observer} considered it dead, so only a timeout of more than \
                  {silent_for} would have prevented it."

@@ -20,8 +20,7 @@ pub(crate) struct Store {
 
 impl Store {
     pub(super) fn start(lease: &Lease, now: Time) -> Store {
-        let patience = lease.heartbeat_schedule.interval_range().max + lease.renew_deadline;
-        let waits_until = if now == Time::ZERO { now } else { now + patience };
+        let waits_until = if now == Time::ZERO { now } else { now + lease.time_to_stop() };
         Store { record: Record { holder: None, written: now }, waits_until, dead: BTreeSet::new() }
     }
 

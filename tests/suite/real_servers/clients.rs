@@ -30,6 +30,7 @@ impl Experiment<'_> {
         let Sample { setting, fault, .. } = &self.samples[0];
         let changes = &self.preset.settings[setting].without_reply;
         let outside = self.clients(if fault == "outage" { changes } else { &[] });
+        assert!(outside.iter().all(|run| run.failovers == 1), "each trial has one failover");
         let real = |column: fn(&Sample) -> Option<f64>| mean(self.real(column));
         let simulated = |value: fn(&ClientOutcome) -> f64| mean(outside.iter().map(value));
         let lost_writes = real(|sample| sample.lost_writes);
@@ -37,7 +38,8 @@ impl Experiment<'_> {
         vec![
             ("failover_s", real(|sample| sample.failover_s), simulated(|run| run.failover_s)),
             ("failed", real(|sample| sample.failed), simulated(ClientOutcome::failed_total)),
-            ("slow", real(|sample| sample.slow), simulated(|run| run.retried).filter(|_| fault == "outage")),
+            // A retry after a refusal is not slow.
+            ("slow", real(|sample| sample.slow).filter(|_| fault == "outage"), simulated(|run| run.retried)),
             ("lost_writes", lost_writes, mean(local.iter().flatten().map(|run| run.conflicting_writes))),
         ]
     }
@@ -87,7 +89,8 @@ fn failover_times_failed_requests_and_lost_writes_are_within_15_percent() {
                 false => continue,
             };
             for (metric, real, simulated) in rows {
-                let Some((real, simulated)) = real.zip(simulated) else { continue };
+                let Some(real) = real else { continue };
+                let simulated = simulated.unwrap_or_else(|| panic!("{title} has no simulated {metric}"));
                 let row = format!("{title},{metric},{},{real:.2},{simulated:.2}\n", experiment.samples.len());
                 differences.extend(
                     ((real - simulated).abs() > (TOLERANCE * real).max(NEXT_TO_NOTHING)).then(|| row.clone()),
