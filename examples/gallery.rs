@@ -91,8 +91,16 @@ fn drawings(
         let opinions = opinions.collect();
         Lane {
             name: name(),
-            states: vec![ConditionPeriod { from: at, until: at + 200.0, condition: what, note: name() }],
+            states: vec![ConditionPeriod {
+                from: at,
+                until: at + 200.0,
+                condition: what,
+                by_action: false,
+                note: name(),
+            }],
             opinions,
+            group: name(),
+            heartbeats: vec![at],
         }
     });
     let lanes = lanes.collect();
@@ -135,7 +143,16 @@ fn drawings(
     let points = points.collect();
     vec![
         ("Curves", Drawing::Curves { x: x(name()), y: y(name()), curves, vertical_lines }),
-        ("Stacked bars", Drawing::StackedBars { x: x(name()), y: y(name()), categories, bars: stacked_bars }),
+        (
+            "Stacked bars",
+            Drawing::StackedBars {
+                x: x(name()),
+                y: y(name()),
+                categories,
+                bars: stacked_bars,
+                vertical_lines: Vec::new(),
+            },
+        ),
         ("Lanes", Drawing::Lanes { x: x(name()), lanes, from: 0.0, until: 3600.0 }),
         ("Error bars", Drawing::ErrorBars { x: y(name()), bars: error_bars }),
         ("Heatmap", Drawing::Heatmap { x: columns, y: rows, colour: y(name()), cells }),

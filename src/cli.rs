@@ -12,6 +12,7 @@ mod manual;
 mod measure;
 mod merge;
 mod new;
+mod play;
 mod printing;
 mod progress;
 mod report;
@@ -53,6 +54,8 @@ enum Command {
     Sweep(Box<sweep::SweepArguments>),
     /// Review an interval and a timeout, and recommend others if they miss your goals
     Tune(Box<tune::TuneArguments>),
+    /// Open the playground in a browser: lessons, a calculator for timeouts, and an editor
+    Play(Box<play::PlayArguments>),
     /// Turn ping and garbage collection logs into conditions for --in
     Measure(measure::MeasureArguments),
     /// Combine the parts of a sweep that was split with --shard
@@ -122,6 +125,7 @@ fn run_command(command: &Command) -> Result<Status, Error> {
         Command::Run(arguments) => run::run(arguments),
         Command::Sweep(arguments) => sweep::sweep(arguments),
         Command::Tune(arguments) => tune::tune(arguments),
+        Command::Play(arguments) => play::play(arguments),
         Command::Measure(arguments) => measure::measure(arguments),
         Command::Merge(arguments) => merge::merge(arguments),
         Command::Compare(arguments) => compare::compare(arguments),

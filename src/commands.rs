@@ -5,6 +5,7 @@
 mod check;
 mod command_line;
 mod compare;
+mod describe;
 mod execution;
 mod experiment;
 mod explain;
@@ -13,6 +14,7 @@ mod input;
 mod job;
 mod list;
 mod measure;
+mod replay;
 mod request;
 mod run;
 mod session;
@@ -59,6 +61,9 @@ impl Session {
             Request::Explain { scenario, simulate } => explain::explain(scenario, *simulate, self),
             Request::Check { scenario } => check(scenario, self)?.into_report(),
             Request::Measure { ping, gc, base } => measure::measure(ping, gc, base.as_ref()),
+            Request::Replay { scenario, window } => replay::replay(scenario, *window, self),
+            Request::Describe { scenario, axes } => describe::describe(scenario, axes, self),
+            Request::ListBuiltIn => list::list_built_in(),
             Request::ListSystems => list::list_systems(),
         }
     }

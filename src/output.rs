@@ -37,7 +37,7 @@ pub(crate) use setup::few_runs_remark;
 pub use summary::Summary;
 pub(crate) use summary::{CsvColumns, write_runs_csv};
 pub(crate) use sweep::{CellColumns, CellRow, SweepReport};
-pub(crate) use timeline::Timeline;
+pub(crate) use timeline::{Replay, Timeline};
 pub(crate) use trace::Trace;
 pub(crate) use tuning::{tuning_report, write_tuning};
 pub(crate) use why::{ALARM_MARGIN_SECONDS, Clock, Incident, IncidentKind, IncidentReport, Reproduction};

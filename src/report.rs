@@ -193,6 +193,8 @@ pub struct TableColumn {
     pub name: String,
     /// Whether it contains numbers, which are aligned to the right.
     pub is_numeric: bool,
+    /// Whether a narrow screen leaves it out.
+    pub is_minor: bool,
 }
 
 impl ReportTable {
@@ -201,6 +203,7 @@ impl ReportTable {
         let column = |name: &str| TableColumn {
             name: name.strip_prefix('#').unwrap_or(name).to_owned(),
             is_numeric: name.starts_with('#'),
+            is_minor: false,
         };
         ReportTable {
             columns: columns.iter().map(|name| column(name.as_ref())).collect(),

@@ -413,7 +413,10 @@ fn read_actions_and_clients(
 fn report_unexpected_sweep(document: &Document, diagnostics: &Diagnostics) {
     let origin = document.clone().remove("sweep").map(|entry| entry.key).unwrap_or_default();
     let reason = "this file is a sweep, but a single scenario is needed";
-    let help = format!("use hbsim sweep {}, or delete [sweep]", printable(&document.file().name));
+    let help = format!(
+        "use hbsim sweep {}, or --set 'sweep={{}}' to leave out [sweep]",
+        printable(&document.file().name)
+    );
     diagnostics.add(&origin, reason, Some(help));
 }
 

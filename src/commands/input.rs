@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 
 use super::list_presets;
-use crate::config::{Assignment, Document, InputFile, InputFiles, closest_match};
+use crate::config::{Assignment, Document, InputFile, InputFiles, ValueKind, closest_match};
 use crate::error::{Error, printable};
 use crate::scenario::built_in::{self, BuiltIn};
 use crate::scenario::{Scenario, cluster_size_setting, use_conditions_file};
@@ -95,6 +95,10 @@ impl ScenarioInput {
         if let Some(nodes) = self.nodes {
             let (path, value) = cluster_size_setting(&document, nodes)?;
             document.set_value(&format!("--nodes {nodes}"), path, &value)?;
+        }
+        let sweep = document.root().get(&["sweep".to_owned()]);
+        if sweep.is_some_and(|sweep| matches!(&sweep.kind, ValueKind::Table(keys) if keys.is_empty())) {
+            document.remove("sweep");
         }
         Ok(document)
     }

@@ -42,6 +42,19 @@ pub(crate) fn list_presets(product: &str) -> Result<Report, Error> {
     Ok(names_report(&names_with_descriptions(presets_of(product), BuiltIn::stem)?))
 }
 
+/// A table of the scenarios, sweeps and real systems.
+pub(super) fn list_built_in() -> Result<Report, Error> {
+    let groups = [
+        ("scenario", names_with_descriptions(EXAMPLES, |built_in| built_in.name)?),
+        ("sweep", names_with_descriptions(SWEEPS, BuiltIn::stem)?),
+        ("system", names_with_descriptions(SYSTEMS, BuiltIn::stem)?),
+    ];
+    let rows = groups.into_iter().flat_map(|(kind, list)| {
+        list.into_iter().map(move |[name, about]| vec![name, kind.to_owned(), about])
+    });
+    Ok(Report { data: DataTable::new(&["name", "kind", "about"], rows.collect()), ..list_all()? })
+}
+
 pub(super) fn list_systems() -> Result<Report, Error> {
     let predict = |system: &BuiltIn| Ok(SystemPrediction::of(system.stem(), &read(system)?));
     Ok(predictions_report(&SYSTEMS.iter().map(predict).collect::<Result<Vec<_>, Error>>()?))

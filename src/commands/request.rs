@@ -8,7 +8,7 @@ use crate::runner::PrecisionGoal;
 use crate::tuning::{DetectionGoal, FalsePositivesGoal, MessagesGoal};
 use crate::units::time::Span;
 
-/// A question, with everything that its answer depends on. Each is the command of the same name.
+/// A question, with everything that its answer depends on. Most are the command of the same name.
 ///
 /// It can be read from JSON. Then fields that are empty, zero or false can be left out:
 ///
@@ -209,6 +209,45 @@ pub enum Request {
         /// The conditions that the logs are added to, like `--in`. The default is `zone`.
         base: Option<ConditionsInput>,
     },
+    /// What happens in a part of the first run? The JSON of the report has all that is needed to draw each moment.
+    ///
+    /// ```
+    /// # use hbsim::*;
+    /// let report = Session::new().answer(&Request::Replay { scenario: ScenarioInput::built_in("game")?, window: None })?;
+    /// assert_eq!(report.answer, "Detection after 1.81 s on average, 3 false positives.");
+    /// assert_eq!(report.command, "hbsim run game --replications 1");
+    /// # Ok::<(), Error>(())
+    /// ```
+    Replay {
+        /// The scenario.
+        scenario: ScenarioInput,
+        /// The start and the end in seconds. The default is a short run as a whole, or else the time around its first fault.
+        window: Option<[f64; 2]>,
+    },
+    /// What does a form need to know about a scenario or a sweep? The JSON of the report has its values, the settings of
+    /// a real system, and the estimated time. It is an error if it needs too much time or memory.
+    ///
+    /// ```
+    /// # use hbsim::*;
+    /// let request = Request::Describe { scenario: ScenarioInput::built_in("game")?, axes: Vec::new() };
+    /// assert!(Session::new().answer(&request)?.to_json().contains(r#""detector.timeout": 2.5"#));
+    /// # Ok::<(), Error>(())
+    /// ```
+    Describe {
+        /// The scenario. It may have a table `[sweep]`.
+        scenario: ScenarioInput,
+        /// Further keys to sweep.
+        #[serde(default)]
+        axes: Vec<Assignment>,
+    },
+    /// Which scenarios, sweeps and real systems are built in?
+    ///
+    /// ```
+    /// # use hbsim::*;
+    /// assert!(Session::new().answer(&Request::ListBuiltIn)?.to_csv(false).contains("\nfirst,scenario,"));
+    /// # Ok::<(), Error>(())
+    /// ```
+    ListBuiltIn,
     /// Which real systems are built in, and what does theory predict for each?
     ///
     /// ```
@@ -229,9 +268,11 @@ impl Request {
             | Request::Why { scenario, .. }
             | Request::Incident { scenario, .. }
             | Request::Explain { scenario, .. }
+            | Request::Replay { scenario, .. }
+            | Request::Describe { scenario, .. }
             | Request::Check { scenario } => std::slice::from_ref(scenario),
             Request::Compare { scenarios, .. } => scenarios,
-            Request::Measure { .. } | Request::ListSystems => &[],
+            Request::Measure { .. } | Request::ListBuiltIn | Request::ListSystems => &[],
         }
     }
 }

@@ -55,6 +55,15 @@ pub enum Event {
         #[serde(rename = "sent_s")]
         sent: Time,
     },
+    /// The detector of an observer has counted a heartbeat, and has a new deadline. Gossip tables have no such events.
+    DeadlineSet {
+        /// The observer and the subject.
+        #[serde(skip)]
+        pair: Pair,
+        /// The silence that begins.
+        #[serde(flatten)]
+        silence: Silence,
+    },
     /// A node declares a subject dead for the cluster.
     DeclaredDead(#[serde(skip)] Pair),
     /// A node withdraws this verdict.
@@ -216,6 +225,7 @@ impl Event {
             | Event::ConnectionClosed(pair)
             | Event::VerdictDelayed(pair)
             | Event::HeartbeatReceived { pair, .. }
+            | Event::DeadlineSet { pair, .. }
             | Event::DeclaredDead(pair)
             | Event::DeclaredAlive(pair) => of_pair(*pair),
             Event::OpinionChanged(change) => of_pair(change.pair),

@@ -380,7 +380,9 @@ impl<D: Detector> FailureDetector<D> {
         let subject = &mut self.subjects[slot];
         subject.newest_sent = if subject.has_heartbeat { subject.newest_sent.max(sent) } else { sent };
         subject.has_heartbeat = true;
-        match subject.opinion {
+        let opinion = subject.opinion;
+        self.log_deadline(node_order, pair, Some(slot), now);
+        match opinion {
             Opinion::Trusted => self.schedule_check(pair, Some(slot), now),
             _ => self.heartbeat_from_untrusted(node_order, pair, Some(slot), (sent, now)),
         }
@@ -419,7 +421,9 @@ impl<D: Detector> FailureDetector<D> {
             &mut subject.history,
             HeartbeatArrival { sent, arrived: now, counts_from, exchange_started },
         );
-        match subject.opinion {
+        let opinion = subject.opinion;
+        self.log_deadline(node_order, pair, slot, now);
+        match opinion {
             Opinion::Trusted => self.schedule_check(pair, slot, now),
             _ => self.heartbeat_from_untrusted(node_order, pair, slot, (sent, now)),
         }

@@ -74,14 +74,12 @@ impl FaultTiming {
         FaultTiming { at: Some(StartTime::At(Span::ZERO)), every: None, mtbf: None, r#for: None };
 
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
-        let first = match (self.at, self.every) {
+        let (key, latest) = match (self.at, self.every) {
             (Some(at), _) => ("at", at.latest()),
             (None, Some(every)) => ("every", every),
             (None, None) => return,
         };
-        if let (key, latest) = first
-            && latest > context.duration
-        {
+        if latest > context.duration {
             let reason = format!("{latest} lies after the end of the run, which lasts {}", context.duration);
             table.report(key, reason, "choose an earlier time, or a longer duration");
         }

@@ -10,7 +10,7 @@ use super::long_term::{ESTIMATED, how_often_text, shown_estimate};
 use super::pareto::pareto_front;
 use super::setup::{list_text, range_text};
 use crate::metrics::Metric;
-use crate::report::chart::NumberAxis;
+use crate::report::chart::{AxisUnit, NumberAxis};
 use crate::statistics::{Bounds, Estimate, Interval};
 use crate::units::numbers::{byte_rate, counted, how_often, short_duration, short_number, sort_by_number};
 
@@ -176,15 +176,22 @@ impl Alternatives<'_> {
         if self.is_about_failed_requests() {
             return self.fewest_failed_sentences().into_iter().chain(stuck).collect::<Vec<_>>().join(" ");
         }
+        let too_short = (!too_short.is_empty())
+            .then(|| format!("The timeout is too short for the interval ({}).", self.names(&too_short)));
+        let estimated =
+            self.all.iter().any(|one| one.metrics.has_estimated_faults).then(|| ESTIMATED.to_owned());
+        if let Some(trade_off) = self.trade_off_sentences(&usable).filter(|_| self.noun == "setting") {
+            let sentences = [Some(trade_off), stuck, undetected, too_short, estimated].into_iter().flatten();
+            return sentences.chain(self.client_sentences()).collect::<Vec<_>>().join(" ");
+        }
         let sentences = [
             stuck,
             undetected,
-            (!too_short.is_empty())
-                .then(|| format!("The timeout is too short for the interval ({}).", self.names(&too_short))),
+            too_short,
             self.range_among(&usable, DETECTION, short_duration)
                 .map(|range| format!("{start} crash is detected on average after {range}.")),
             self.false_positive_sentence(),
-            self.all.iter().any(|one| one.metrics.has_estimated_faults).then(|| ESTIMATED.to_owned()),
+            estimated,
         ];
         let cost = self.range(BYTES, byte_rate).map(|range| format!("The cost is {range}."));
         let mut sentences: Vec<String> = sentences.into_iter().flatten().collect();
@@ -193,6 +200,39 @@ impl Alternatives<'_> {
         sentences.splice(position..position, self.client_sentences());
         sentences.extend(cost);
         sentences.join(" ")
+    }
+
+    /// Whether these are settings to choose from, and none is both the fastest and the least often wrong.
+    pub(super) fn has_trade_off(&self) -> bool {
+        self.is_choice
+            && self.varies(DETECTION)
+            && self.varies(self.false_positives())
+            && self.best_trade_offs().len() > 1
+    }
+
+    /// The two ends of the trade-off among some alternatives.
+    fn trade_off_sentences(&self, among: &[usize]) -> Option<String> {
+        let mut best = self.best_trade_offs();
+        best.retain(|index| self.has_trade_off() && among.contains(index));
+        let [fastest, .., safest] = best[..] else { return None };
+        let criterion = self.false_positives();
+        let end = |index: usize, start: &str| {
+            let wrong = self.estimate(index, criterion)?;
+            let how_often = match criterion.metric {
+                Metric::FalsePositivesPerMonth => {
+                    format!(
+                        "the cluster has one {}",
+                        how_often_text(Bounds::from(Some(wrong)).times(1.0 / 30.0))
+                    )
+                }
+                _ if wrong.value == 0.0 => "none was seen".to_owned(),
+                Metric::FalsePositivesPerNodeDay => format!("each node has one {}", how_often(wrong.value)),
+                _ => format!("a run has {}", short_number(wrong.value)),
+            };
+            Some(format!("{start} {}, {how_often}.", short_duration(self.estimate(index, DETECTION)?.value)))
+        };
+        let (fastest, safest) = (end(fastest, "At a mean detection time of")?, end(safest, "At")?);
+        Some(format!("Faster detection costs more false positives. {fastest} {safest}"))
     }
 
     fn false_positive_sentence(&self) -> Option<String> {
@@ -403,10 +443,10 @@ impl Alternatives<'_> {
 
     /// The axis of a criterion. It is logarithmic if the values span a wide range.
     pub(super) fn axis(&self, criterion: Criterion) -> NumberAxis {
-        let axis = if criterion.metric == DETECTION.metric {
-            time_axis(criterion.label)
-        } else {
-            number_axis(criterion.label)
+        let axis = match criterion.metric {
+            Metric::DetectionMean => time_axis(criterion.label),
+            Metric::BytesPerSecond => NumberAxis { unit: AxisUnit::ByteRate, ..number_axis("traffic") },
+            _ => number_axis(criterion.label),
         };
         axis.fitted_to(
             (0..self.all.len()).filter_map(|index| self.estimate(index, criterion)).map(plotted_value),

@@ -93,8 +93,13 @@ pub(in crate::output) fn format_estimate(estimate: Estimate, format: impl Fn(f64
 pub(in crate::output) fn interval_text(estimate: Estimate, format: impl Fn(f64) -> String) -> String {
     match estimate.interval.filter(|interval| interval.low.is_finite()) {
         Some(Interval { low, high }) if high.is_infinite() => format!("at least {}", format(low)),
-        Some(Interval { high, .. }) if is_bound(estimate) => format!("at most {}", format(high)),
+        Some(Interval { high, .. }) if is_bound(estimate) => {
+            format!("at most {}", format(round_to_two_digits(high)))
+        }
         Some(Interval { low, high }) if low == high => "the same in all runs".to_owned(),
+        Some(Interval { low, high }) if format(low) == format(high) => {
+            "nearly the same in all runs".to_owned()
+        }
         Some(Interval { low, high }) => format!("{} … {}", format(low), format(high)),
         None => String::new(),
     }

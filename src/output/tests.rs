@@ -79,6 +79,18 @@ pub(super) fn main_chart(report: &Report) -> Option<&Drawing> {
         .find_map(|block| if let Block::Chart(chart) = block { Some(&chart.drawing) } else { None })
 }
 
+/// The chart of a sweep that follows its trade-off.
+fn chart_of_false_positives(report: &Report) -> Option<&Drawing> {
+    match &report.overview[..] {
+        [.., Block::Chart(trade_off), Block::Chart(chart)]
+            if matches!(trade_off.drawing, Drawing::Points { .. }) =>
+        {
+            Some(&chart.drawing)
+        }
+        _ => None,
+    }
+}
+
 /// A text with single spaces.
 pub(super) fn words(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
@@ -87,9 +99,11 @@ pub(super) fn words(text: &str) -> String {
 #[test]
 fn two_swept_keys_give_a_heatmap_in_the_order_of_their_values() {
     let report = sweep(&["topology.interval=2s,500ms,1s", "detector.timeout=2500ms,9s"]);
-    let Some(Drawing::Heatmap { y, cells, .. }) = main_chart(&report) else { panic!("no heat map") };
+    let Some(Drawing::Heatmap { y, cells, .. }) = chart_of_false_positives(&report) else {
+        panic!("no heat map")
+    };
     assert_eq!(y.categories, ["500ms", "1s", "2s"]);
-    assert!(cells.len() == 6 && cells.iter().all(|cell| cell.is_bound == cell.text.starts_with('<')));
+    assert!(cells.len() == 6 && cells.iter().all(|cell| cell.is_bound == (cell.text == "none")));
     let highest = cells.iter().max_by(|one, other| one.value.total_cmp(&other.value)).expect("a cell");
     assert_eq!((highest.row, highest.column), (2, 0));
 }
@@ -97,13 +111,38 @@ fn two_swept_keys_give_a_heatmap_in_the_order_of_their_values() {
 #[test]
 fn upper_limits_are_not_part_of_a_curve_and_constant_traffic_is_not_drawn() {
     let report = sweep(&["detector.timeout=1500ms,2500ms,9s,12s"]);
-    let Some(Drawing::Curves { curves, .. }) = main_chart(&report) else { panic!("no curves") };
+    let Some(Drawing::Curves { curves, .. }) = chart_of_false_positives(&report) else { panic!("no curves") };
     let positions = |points: &[[f64; 2]]| points.iter().map(|[x, _]| *x).collect::<Vec<_>>();
     assert_eq!(positions(&curves[0].points), [1.5, 2.5]);
     assert_eq!(positions(&curves[0].upper_limits), [9.0, 12.0]);
-    assert!(report.answer.contains(" s (timeout 9s). The cost is "), "{}", report.answer);
     let mut blocks = report.details.iter().flat_map(|section| &section.blocks);
     assert!(!blocks.any(|block| matches!(block, Block::Chart(chart) if chart.title.starts_with("Bytes"))));
+}
+
+#[test]
+fn the_answer_of_a_sweep_is_its_trade_off_in_at_most_four_numbers() {
+    for axes in [
+        &["detector.timeout=1500ms,2500ms,9s,12s"][..],
+        &["topology.interval=1s,2s", "detector.timeout=2500ms,9s"],
+    ] {
+        let answer = sweep(axes).answer;
+        let numbers = answer.split(' ').filter(|word| word.starts_with(|first: char| first.is_ascii_digit()));
+        assert!(answer.starts_with("Faster detection costs more false positives. "), "{answer}");
+        assert!(answer.ends_with(" s, none was seen.") && numbers.count() <= 4, "{answer}");
+    }
+}
+
+#[test]
+fn a_crash_is_shown_close_up_with_its_last_heartbeats() {
+    let report = run_report(SMALL, &[]);
+    let close_up = report.details.iter().flat_map(|section| &section.blocks).find_map(|block| match block {
+        Block::Chart(chart) if chart.title.starts_with("One crash close up") => Some(&chart.drawing),
+        _ => None,
+    });
+    let Some(Drawing::Lanes { lanes, from, until, .. }) = close_up else { panic!("no close-up") };
+    let (heartbeats, verdict) = (&lanes[0].heartbeats, lanes[0].opinions[0].from);
+    assert!(heartbeats.len() >= 3 && heartbeats.iter().all(|at| (*from..0.1).contains(at)), "{heartbeats:?}");
+    assert!(verdict > (until - from) / 4.0 && verdict < *until, "{from} {verdict} {until}");
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Charts of one run: the faults of its nodes, who declared them dead, and who led.
 
 mod node_histories;
+mod replay;
 mod shown_nodes;
 #[cfg(test)]
 mod tests;
@@ -8,11 +9,12 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) use node_histories::{Lasting, NodeHistories, NodeProblem, degradation_text};
+pub(crate) use replay::Replay;
 
 use super::charts::time_axis;
 use super::setup::list_text;
 use crate::engine::cluster::NodeId;
-use crate::engine::event_log::{EventFilter, RecordedEvents};
+use crate::engine::event_log::{Event, EventFilter, RecordedEvents};
 use crate::engine::outcome::run_outcome::Outcome;
 use crate::engine::traits::{Authority, Opinion};
 use crate::report::Block;
@@ -35,6 +37,8 @@ pub(crate) struct Timeline<'a> {
     histories: NodeHistories,
     /// The end of the recorded events, in seconds.
     end: f64,
+    /// The node whose crash is shown close up, and the times of its last heartbeats.
+    crash: Option<(NodeId, Vec<f64>)>,
 }
 
 impl<'a> Timeline<'a> {
@@ -45,7 +49,7 @@ impl<'a> Timeline<'a> {
         outcome: &Outcome,
     ) -> (Vec<NodeId>, EventFilter) {
         let nodes = shown_nodes::choose(scenario, run, outcome);
-        let filter = shown_nodes::event_filter(&nodes);
+        let filter = shown_nodes::event_filter(scenario, &nodes, outcome);
         (nodes, filter)
     }
 
@@ -67,7 +71,40 @@ impl<'a> Timeline<'a> {
             &nodes.iter().copied().collect(),
             TimeRange { from: Time::ZERO, until: end },
         );
-        Timeline { scenario, run, nodes, histories, end: end.since_start().seconds() }
+        Timeline {
+            scenario,
+            run,
+            nodes,
+            histories,
+            end: end.since_start().seconds(),
+            crash: last_heartbeats(log),
+        }
+    }
+
+    /// The first crash: the last heartbeats of the node, its silence, and the verdict.
+    fn crash_close_up(&self) -> Option<Chart> {
+        let (node, heartbeats) = self.crash.as_ref()?;
+        let (first, last) = (*heartbeats.first()?, *heartbeats.last()?);
+        let later = TimeRange { from: last, until: self.end };
+        let crash = self
+            .states(*node, later)
+            .into_iter()
+            .find(|state| state.condition == NodeCondition::Crashed)?
+            .from;
+        let verdicts = self.opinions(*node, later).filter(|opinion| opinion.dead && opinion.from >= crash);
+        let verdict = verdicts.map(|opinion| opinion.from).reduce(f64::min)?;
+        let window = TimeRange { from: first, until: verdict };
+        let margin = (verdict - first) / 10.0;
+        let window = TimeRange { from: window.from - margin, until: (window.until + margin).min(self.end) };
+        let lane =
+            Lane { heartbeats: heartbeats.iter().map(|at| at - crash).collect(), ..self.lane(*node, window) };
+        let title = format!(
+            "One crash close up: {} is declared dead {} later, after {} of silence",
+            lane.name,
+            short_duration(verdict - crash),
+            short_duration(verdict - last)
+        );
+        Some(self.chart(title, vec![lane], window, crash))
     }
 
     /// The chart of the whole run, with a note. There is none if nothing happened.
@@ -84,7 +121,8 @@ impl<'a> Timeline<'a> {
         let note = format!(
             "A lane shows at most {MAX_OBSERVERS} observers. hbsim why explains a wrong opinion, and hbsim trace lists all events."
         );
-        vec![Block::Chart(self.chart(title, lanes, window, 0.0)), Block::Note(note)]
+        let charts = self.crash_close_up().into_iter().chain([self.chart(title, lanes, window, 0.0)]);
+        charts.map(Block::Chart).chain([Block::Note(note)]).collect()
     }
 
     /// Who declares whom dead during the first partition.
@@ -115,7 +153,13 @@ impl<'a> Timeline<'a> {
             _ => format!("{} of these nodes are declared dead", subjects.values().flatten().count()),
         };
         let window = self.around(partition);
-        self.chart(title, self.lanes(window), window, partition.from)
+        let mut lanes = self.lanes(window);
+        for lane in &mut lanes {
+            let is_cut_off = lane.states.iter().any(|state| state.condition == NodeCondition::Partitioned);
+            lane.group = if is_cut_off { "the side that is cut off" } else { "the other side" }.to_owned();
+        }
+        lanes.sort_by(|one, other| one.group.cmp(&other.group));
+        self.chart(title, lanes, window, partition.from)
     }
 
     /// Who leads around the first fault if that brings a new leader, and otherwise in the whole run.
@@ -195,31 +239,33 @@ impl<'a> Timeline<'a> {
     }
 
     fn lanes(&self, window: TimeRange) -> Vec<Lane> {
-        let lane = |node: &NodeId| {
-            let mut opinions: Vec<OpinionPeriod> = self.opinions(*node, window).collect();
-            let mut observers = BTreeSet::new();
-            opinions.retain(|opinion| {
-                observers.contains(&opinion.observer)
-                    || (observers.len() < MAX_OBSERVERS && observers.insert(opinion.observer.clone()))
-            });
-            sort_by_number(&mut opinions, |opinion| opinion.from);
-            Lane { name: self.scenario.node_name(*node), states: self.states(*node, window), opinions }
-        };
-        self.nodes.iter().map(lane).collect()
+        self.nodes.iter().map(|node| self.lane(*node, window)).collect()
+    }
+
+    fn lane(&self, node: NodeId, window: TimeRange) -> Lane {
+        let mut opinions: Vec<OpinionPeriod> = self.opinions(node, window).collect();
+        let mut observers = BTreeSet::new();
+        opinions.retain(|opinion| {
+            observers.contains(&opinion.observer)
+                || (observers.len() < MAX_OBSERVERS && observers.insert(opinion.observer.clone()))
+        });
+        sort_by_number(&mut opinions, |opinion| opinion.from);
+        let (name, states) = (self.scenario.node_name(node), self.states(node, window));
+        Lane { name, states, opinions, ..Lane::default() }
     }
 
     /// The faults of a node, and its terms as the leader.
     fn states(&self, node: NodeId, window: TimeRange) -> Vec<ConditionPeriod> {
-        let period = |TimeRange { from, until }: TimeRange, condition, note: &str| ConditionPeriod {
-            from,
-            until,
-            condition,
-            note: note.to_owned(),
+        let period = |TimeRange { from, until }: TimeRange, problem: &NodeProblem| {
+            let NodeProblem { condition, note, by_action, .. } = problem.clone();
+            ConditionPeriod { from, until, condition, by_action, note }
         };
         let faults = self.histories.problems.iter().filter(|fault| fault.value.node == node);
-        let faults = faults.map(|fault| period(fault.seconds(), fault.value.condition, &fault.value.note));
+        let faults = faults.map(|fault| period(fault.seconds(), &fault.value));
+        let leads =
+            NodeProblem { node, condition: NodeCondition::Leader, note: String::new(), by_action: false };
         let terms = self.histories.leadership.iter().filter(|term| term.value == node);
-        let terms = terms.map(|term| period(term.seconds(), NodeCondition::Leader, ""));
+        let terms = terms.map(|term| period(term.seconds(), &leads));
         let mut states: Vec<_> = faults
             .chain(terms)
             .filter(|state| state.from < window.until && state.until > window.from)
@@ -249,4 +295,14 @@ impl<'a> Timeline<'a> {
             OpinionPeriod { observer: self.scenario.node_name(pair.observer), from, until, dead, wrong }
         })
     }
+}
+
+/// The subject of the recorded heartbeats, and when the first of its observers counted them.
+fn last_heartbeats(log: &RecordedEvents) -> Option<(NodeId, Vec<f64>)> {
+    let heartbeats = log.events.iter().filter_map(|logged| match logged.event {
+        Event::DeadlineSet { pair, .. } => Some((pair, logged.at.seconds())),
+        _ => None,
+    });
+    let (first, _) = heartbeats.clone().next()?;
+    Some((first.subject, heartbeats.filter(|(pair, _)| *pair == first).map(|(_, at)| at).collect()))
 }

@@ -126,6 +126,7 @@ impl<'a> Incident<'a> {
                     && (involves(subject) || observer.is_some_and(involves));
                 involves(subject) && observer.is_none_or(involves) || is_role || is_loss
             }
+            Event::DeadlineSet { .. } => false,
             _ => event.subject().is_none_or(|node| node == subject),
         };
         let TimeRange { from, until } = self.time_window();

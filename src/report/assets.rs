@@ -14,7 +14,7 @@ pub(super) struct Asset {
 /// The style sheet.
 pub(super) const STYLE: Asset = Asset {
     text: include_str!("assets/page.css"),
-    checksum: "HL5Uo21EJ3YTH7hChQ1WLkqo/DM/6eCRXya5H3sQ5Kw=",
+    checksum: "Nn0oP9YsH4pVzoogmO8Cge6x0736+38Z9ws5U4AaL/0=",
     licence: "",
 };
 
@@ -41,9 +41,10 @@ pub(super) const SCRIPTS: [Asset; 3] = [
             include_str!("assets/error-bars.js"),
             include_str!("assets/heatmap.js"),
             include_str!("assets/points.js"),
+            include_str!("assets/draw.js"),
             include_str!("assets/page.js"),
         ),
-        checksum: "bOyHmF0EN7PeTzwZuqU7CQO8bK8cHSCdbEXjryo0l+Y=",
+        checksum: "XzdMdZojRKOzWCxhHDcaDpx9nvljw7z80A0xNzoL67U=",
         licence: "",
     },
 ];

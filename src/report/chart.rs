@@ -40,6 +40,8 @@ pub enum Drawing {
         categories: Vec<String>,
         /// The bars.
         bars: Vec<StackedBar>,
+        /// Vertical lines that mark certain values.
+        vertical_lines: Vec<VerticalLine>,
     },
     /// One lane for each node: its faults and the opinions of its observers.
     Lanes {
@@ -113,6 +115,8 @@ pub enum AxisUnit {
     Seconds,
     /// A fraction of one, formatted in percent.
     Share,
+    /// Bytes per second, formatted as `251 kB/s`.
+    ByteRate,
 }
 
 /// A curve.
@@ -151,10 +155,14 @@ pub struct StackedBar {
 }
 
 /// The lane of a node.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Default, Serialize)]
 pub struct Lane {
     /// The name of the node.
     pub name: String,
+    /// The heading above this lane and its neighbours of the same group, if there are several groups.
+    pub group: String,
+    /// When an observer received its heartbeats, if they are shown.
+    pub heartbeats: Vec<f64>,
     /// The periods with a fault. At all other times the node was up.
     pub states: Vec<ConditionPeriod>,
     /// The periods in which an observer suspected the node or considered it dead.
@@ -170,6 +178,8 @@ pub struct ConditionPeriod {
     pub until: f64,
     /// The condition of the node.
     pub condition: NodeCondition,
+    /// Whether it is the crash by which an action restarts or fences the node.
+    pub by_action: bool,
     /// Details for the tooltip.
     pub note: String,
 }

@@ -27,12 +27,15 @@ pub(super) fn to_html(report: &Report) -> String {
         write_block(&mut out, block, number);
     }
     for section in report.details.iter().filter(|section| !section.blocks.is_empty()) {
-        out.push_str("<section>\n");
+        // Tables and texts are folded, so that the page stays short.
+        let has_chart = section.blocks.iter().any(|block| matches!(block, Block::Chart(_)));
+        out.push_str(if has_chart { "<section>\n" } else { "<details class=\"section\">\n<summary>" });
         write_element(&mut out, "h2", "", &section.title);
+        out.push_str(if has_chart { "" } else { "</summary>\n" });
         for (block, number) in section.blocks.iter().zip(&mut numbers) {
             write_block(&mut out, block, number);
         }
-        out.push_str("</section>\n");
+        out.push_str(if has_chart { "</section>\n" } else { "</details>\n" });
     }
     out.push_str("</main>\n<footer>\n");
     write_paragraph(&mut out, "", &report.command);
@@ -124,11 +127,15 @@ fn write_table(out: &mut String, table: &ReportTable) {
         "<div class=\"{class}\" tabindex=\"0\" role=\"group\" aria-label=\"Table\">\n<table>\n<thead><tr>"
     ));
     let class = |column: usize| match table.columns.get(column) {
+        Some(column) if column.is_minor => "numeric minor",
         Some(column) if column.is_numeric => "numeric",
         _ => "",
     };
     for (position, column) in table.columns.iter().enumerate() {
-        let class = if class(position).is_empty() { "" } else { " class=\"numeric\"" };
+        let class = match class(position) {
+            "" => String::new(),
+            names => format!(" class=\"{names}\""),
+        };
         // Screen readers should not announce an empty heading.
         let (tag, scope) = if column.name.is_empty() { ("td", "") } else { ("th", " scope=\"col\"") };
         out.push_str(&format!("<{tag}{scope}{class}>"));

@@ -27,6 +27,7 @@ built_in! {
     /// The example scenarios, in the recommended order.
     EXAMPLES:
     "first",
+    "game",
     "timeout-or-misses",
     "scan",
     "pull",

@@ -9,6 +9,7 @@ mod incident;
 mod other_commands;
 mod output_folder;
 mod plain_text;
+mod play;
 mod resolved_scenario;
 mod run;
 mod tune;

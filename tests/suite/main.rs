@@ -22,6 +22,7 @@ mod metrics;
 mod program;
 mod real_servers;
 mod recommendations;
+mod replay;
 mod reports;
 mod scenario_notes;
 mod schema;

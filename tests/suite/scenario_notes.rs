@@ -147,3 +147,17 @@ fn a_heartbeat_thread_hides_a_paused_application_but_not_a_paused_process() {
     assert_eq!(wrong_opinions(&[]), 0.0);
     assert!(wrong_opinions(&["faults.1.scope=process"]) > 100.0);
 }
+
+#[test]
+fn each_longer_timeout_of_the_game_is_slower_and_less_often_wrong() {
+    for (timeout, false_positives, detection) in [("1.5s", 11.0, 0.8), ("2.5s", 3.0, 1.8), ("12s", 0.0, 11.3)]
+    {
+        let set = format!("detector.timeout={timeout}");
+        let table = CsvTable::parse(
+            &hbsim_ok(&["run", "game", "--format", "csv", "--all-columns", "--set", &set]).stdout,
+        );
+        let [count, mean] =
+            ["false_positives", "detection_s_mean"].map(|column| table.first().number(column).expect(column));
+        assert_eq!((count, (mean * 10.0).round() / 10.0), (false_positives, detection), "{timeout}");
+    }
+}

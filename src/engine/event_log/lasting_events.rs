@@ -54,6 +54,7 @@ fn state_change(event: &Event) -> Option<(StateOfNode, bool)> {
         Event::Message { .. }
         | Event::ActionDelayed(_)
         | Event::ConnectionClosed(_)
+        | Event::DeadlineSet { .. }
         | Event::HeartbeatReceived { .. } => return None,
     };
     Some(change)

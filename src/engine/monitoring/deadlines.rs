@@ -120,20 +120,40 @@ impl<D: Detector> FailureDetector<D> {
             return;
         }
         let ids = pair.ids(node_order);
-        let FailureDetector { subjects, tables, policy, adjustments, .. } = self;
-        let WatchedSubject { history, newest_sent, .. } = Self::subject_mut(subjects, tables, pair, slot);
-        let silence = if adjustments.is_closed(pair, *newest_sent) {
+        let newest_sent = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot).newest_sent;
+        let silence = if self.adjustments.is_closed(pair, newest_sent) {
             self.log(now, Event::ConnectionClosed(ids));
             None
         } else {
-            let deadline = Self::deadline(policy, adjustments, pair, slot, history);
-            // With several channels, the time depends on all of them.
-            let since =
-                adjustments.silent_from(slot).unwrap_or_else(|| policy.detector.silent_since(history));
-            Some(Silence { since, deadline })
+            Some(self.silence(pair, slot))
         };
         let change = self.opinion_change(ids, Opinion::Suspected);
         self.log(now, Event::OpinionChanged(OpinionChange { silence, ..change }));
+    }
+
+    /// Records the deadline after a heartbeat, if this run records events.
+    #[inline(always)]
+    pub(super) fn log_deadline(
+        &mut self,
+        node_order: &NodeOrder,
+        pair: IndexPair,
+        slot: Option<usize>,
+        now: Time,
+    ) {
+        if self.event_log.is_some() && slot.is_some() {
+            let silence = self.silence(pair, slot);
+            self.log(now, Event::DeadlineSet { pair: pair.ids(node_order), silence });
+        }
+    }
+
+    /// The present silence of a subject.
+    #[cold]
+    fn silence(&mut self, pair: IndexPair, slot: Option<usize>) -> Silence {
+        let FailureDetector { subjects, tables, policy, adjustments, .. } = self;
+        let WatchedSubject { history, .. } = Self::subject_mut(subjects, tables, pair, slot);
+        // With several channels, the time depends on all of them.
+        let since = adjustments.silent_from(slot).unwrap_or_else(|| policy.detector.silent_since(history));
+        Silence { since, deadline: Self::deadline(policy, adjustments, pair, slot, history) }
     }
 
     /// The connection to a subject that crashed at `crashed` was closed: the subject is suspected before its

@@ -4,7 +4,7 @@ use super::{Alternatives, Criterion, DETECTION, evenly_spaced};
 use crate::output::charts::{
     error_bar, finite_interval, format_estimate, is_bound, plotted_value, round_for_chart,
 };
-use crate::report::chart::{Chart, Drawing, ScatterPoint};
+use crate::report::chart::{Chart, Drawing, NumberAxis, ScatterPoint};
 
 const MAX_BARS: usize = 80;
 const MAX_POINTS: usize = 600;
@@ -16,7 +16,9 @@ impl Alternatives<'_> {
     pub(in crate::output) fn error_bars(&self, criterion: Criterion) -> Option<Chart> {
         let bar = |index: usize| Some(error_bar(&self.all[index].name, "", self.estimate(index, criterion)?));
         let bars = evenly_spaced(&self.indices(), MAX_BARS).into_iter().filter_map(bar).collect();
-        self.chart(criterion, Drawing::ErrorBars { x: self.axis(criterion), bars })
+        // The length of a bar only means something on a linear axis.
+        let x = NumberAxis { logarithmic: false, ..self.axis(criterion) };
+        self.chart(criterion, Drawing::ErrorBars { x, bars })
     }
 
     /// A drawing of a criterion below its finding, if there is one.
@@ -28,7 +30,7 @@ impl Alternatives<'_> {
     /// False positives against detection time, if both differ.
     pub(in crate::output) fn trade_off(&self) -> Option<Chart> {
         let (criterion, best) = (self.false_positives(), self.best_trade_offs());
-        if !self.is_choice || !self.varies(DETECTION) || !self.varies(criterion) || best.len() < 2 {
+        if !self.has_trade_off() {
             return None;
         }
         let mut shown =

@@ -105,7 +105,7 @@ impl Alternatives<'_> {
 
     fn main_table(&self, shown: &[usize]) -> ReportTable {
         let criterion = self.false_positives();
-        self.table(
+        let mut table = self.table(
             shown,
             &["#detection\ntime, mean", "#p99", &heading(criterion), "#messages\nper s", "#bytes"],
             |one| {
@@ -123,7 +123,11 @@ impl Alternatives<'_> {
                     one.cell(BYTES.metric, |rate| (BYTES.format)(rate.value)),
                 ]
             },
-        )
+        );
+        for column in &mut table.columns {
+            column.is_minor = ["p99", "messages\nper s"].contains(&column.name.as_str());
+        }
+        table
     }
 
     /// A table of the labels and these columns, without columns that have no value.

@@ -4,7 +4,7 @@ use super::distribution::{confidence_band, cumulative_steps, histogram};
 use super::{RunReport, WRONG_OPINION_CAUSES};
 use crate::metrics::{CrashDuration, DetectedBy, Metric};
 use crate::output::charts::{differ, number_axis, round_for_chart, share_axis, time_axis};
-use crate::report::chart::{Chart, Curve, Drawing, StackedBar};
+use crate::report::chart::{Chart, Curve, Drawing, StackedBar, VerticalLine};
 use crate::statistics::PooledSamples;
 use crate::units::numbers::{counted, format_number, percent, short_duration, short_number};
 use crate::units::range::TimeRange;
@@ -21,7 +21,11 @@ impl RunReport<'_> {
     pub(super) fn detection_histogram(&self) -> Option<Chart> {
         let times = self.detection_times(DetectedBy::Authority);
         let (min, max) = (*times.first()?, *times.last()?);
-        let median = self.value(Metric::DetectionP50)?;
+        let (mean, median) = (self.value(Metric::DetectionMean)?, self.value(Metric::DetectionP50)?);
+        let mark = |name: &str, at: f64| VerticalLine {
+            at: round_for_chart(at),
+            label: format!("{name} {}", short_duration(at)),
+        };
         (max.is_finite() && differ(min, max)).then(|| Chart {
             title: format!(
                 "All {} were detected after {} to {}",
@@ -35,6 +39,7 @@ impl RunReport<'_> {
                 y: number_axis("crashes"),
                 categories: vec!["crashes".to_owned()],
                 bars: histogram(&times),
+                vertical_lines: vec![mark("mean", mean), mark("longest", max)],
             },
         })
     }
@@ -121,6 +126,7 @@ impl RunReport<'_> {
                 )),
                 categories: causes.iter().map(|cause| WRONG_OPINION_CAUSES[*cause].0.to_owned()).collect(),
                 bars,
+                vertical_lines: Vec::new(),
             },
         })
     }
@@ -181,6 +187,7 @@ impl RunReport<'_> {
                     .map(|kind| kind.replace('_', " "))
                     .collect(),
                 bars,
+                vertical_lines: Vec::new(),
             },
         })
     }

@@ -7,7 +7,7 @@ use crate::output::alternatives::{
     Alternative, Alternatives, BYTES, Criterion, DETECTION, FAILED_PER_MONTH, MainMetrics, evenly_spaced,
 };
 use crate::output::charts::{
-    finite_interval, is_bound, number_axis, plotted_value, round_for_chart, time_axis, value_or_limit,
+    finite_interval, is_bound, number_axis, plotted_value, round_for_chart, time_axis,
 };
 use crate::output::clients::FAILURE_CAUSES;
 use crate::output::setup::{author_notes, list_text};
@@ -88,8 +88,9 @@ impl SweepReport {
         });
         let charts = [settings.false_positives(), DETECTION, BYTES].into_iter().filter_map(chart);
         let charts = failed.flatten().into_iter().chain(charts);
-        let mut charts = charts.chain(settings.trade_off()).map(Block::Chart);
+        let (mut charts, mut trade_off) = (charts.map(Block::Chart), settings.trade_off().map(Block::Chart));
         let mut overview = settings.overview();
+        overview.extend(trade_off.take_if(|_| !settings.is_about_failed_requests()));
         overview.extend(charts.next());
         let names: Vec<&str> = keys.iter().map(|key| key.name).collect();
         Report {
@@ -110,7 +111,7 @@ impl SweepReport {
             overview,
             details: vec![
                 author_notes(scenario, is_changed),
-                Section::new("More charts", charts),
+                Section::new("More charts", charts.chain(trade_off)),
                 settings.details(),
             ],
             ..Report::default()
@@ -196,7 +197,8 @@ fn heatmap(settings: &Alternatives<'_>, keys: [&SweptKey<'_>; 2], criterion: Cri
             row: y.categories.iter().position(|value| *value == down.labels[index])?,
             column: x.categories.iter().position(|value| *value == across.labels[index])?,
             value: round_for_chart(plotted_value(estimate)),
-            text: value_or_limit(estimate, criterion.format),
+            // An upper limit would look worse than a small value next to it. The tooltip has it.
+            text: if is_bound(estimate) { "none".to_owned() } else { (criterion.format)(estimate.value) },
             is_bound: is_bound(estimate),
             tooltip: settings.tooltip(index),
         })

@@ -34,6 +34,7 @@ pub(in crate::output) struct NodeProblem {
     pub(in crate::output) node: NodeId,
     pub(in crate::output) condition: NodeCondition,
     pub(in crate::output) note: String,
+    pub(in crate::output) by_action: bool,
 }
 
 /// The problems, opinions and leaders of a run, ordered by their beginning.
@@ -65,7 +66,8 @@ impl NodeHistories {
                 Event::FaultStarted(fault) => {
                     let (condition, note) = describe(&fault.effect);
                     for node in affected_nodes(&fault, nodes, cluster) {
-                        let value = NodeProblem { node, condition, note: note.clone() };
+                        let value =
+                            NodeProblem { node, condition, note: note.clone(), by_action: fault.by_action };
                         histories.problems.push(Lasting { from, until, value });
                     }
                 }

@@ -37,10 +37,17 @@ pub(super) fn choose(scenario: &Scenario, run: u32, outcome: &Outcome) -> Vec<No
     nodes
 }
 
-/// Selects what happens to these nodes, and what others believe about them.
-pub(super) fn event_filter(nodes: &[NodeId]) -> EventFilter {
+/// Selects what happens to these nodes, and what others believe about them. It also selects the last heartbeats before the
+/// first crash.
+pub(super) fn event_filter(scenario: &Scenario, nodes: &[NodeId], outcome: &Outcome) -> EventFilter {
     let nodes = nodes.to_vec();
+    let (crash, before) = (outcome.crashes.first().copied(), scenario.heartbeat_timing().interval.times(4));
     let selects = move |event: &Event| match event {
+        Event::DeadlineSet { pair, silence } => crash.is_some_and(|crash| {
+            pair.subject == crash.node
+                && silence.since + before > crash.at
+                && Some(silence.since) < crash.declared
+        }),
         Event::FaultStarted(_)
         | Event::FaultEnded(_)
         | Event::WatchingStarted(_)

@@ -216,7 +216,7 @@ impl TraceWriter<'_, '_> {
         let window = TimeRange { from: trace.window.from, until: trace.complete_until() };
         let histories = NodeHistories::of(trace.scenario, trace.event_log, nodes, window);
         for Lasting { from, until, value } in histories.problems {
-            let NodeProblem { node, condition, note } = value;
+            let NodeProblem { node, condition, note, .. } = value;
             self.add_time_range(
                 TimeRange { from, until },
                 node,

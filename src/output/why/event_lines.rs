@@ -42,6 +42,7 @@ impl EventDescriber<'_, '_> {
         };
         let (group, text) = match event {
             Event::Message { message, step } => return self.message(position, message, *step),
+            Event::DeadlineSet { .. } => return None,
             Event::ActionDelayed(node) => {
                 ("delayed action", format!("{} cannot act, because it is paused", name(*node)))
             }

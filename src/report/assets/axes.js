@@ -41,7 +41,14 @@ function formatDuration(value, digits = 4) {
 function formatValue(axis, value, digits = 4) {
   if (axis.unit === "seconds") return formatDuration(value, digits);
   if (axis.unit === "share") return `${formatNumber(value * 100, digits)} %`;
+  if (axis.unit === "byte-rate") return formatByteRate(value, digits);
   return formatNumber(value, digits);
+}
+
+/** Formats bytes per second: 640 B/s, 251 kB/s. */
+function formatByteRate(value, digits) {
+  const thousands = Math.max(0, Math.min(4, Math.floor(Math.log10(Math.abs(value)) / 3)));
+  return `${formatNumber(value / 1000 ** thousands, digits)} ${["", "k", "M", "G", "T"][thousands]}B/s`;
 }
 
 /** Returns a function that formats the ticks of an axis without binary rounding errors. */

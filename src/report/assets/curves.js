@@ -159,8 +159,8 @@ function verticalLineMarks({labels, lines, rows}, yScale) {
       x: "at",
       y1: () => value(bottom),
       y2: (line) => value(top - (rows - Math.min(line.row, rows)) * 16 + 4),
-      stroke: "var(--muted)",
-      strokeWidth: 1,
+      stroke: "var(--ink)",
+      strokeWidth: 1.2,
       strokeDasharray: "3 3",
     }),
     ...[false, true].map((isLeft) =>

@@ -1,4 +1,4 @@
-// Values with their 95 % intervals, one below the other.
+// Bars with their 95 % intervals, one below the other.
 
 function drawErrorBars({x, bars}, width) {
   const rows = bars.map((bar, index) => ({
@@ -60,6 +60,19 @@ function drawErrorBars({x, bars}, width) {
         fontStyle: {value: (row) => (row.shown === null ? "italic" : null)},
         fill: "var(--muted)",
       }),
+      // A logarithmic axis has no zero at which a bar could start.
+      !x.logarithmic &&
+        Plot.rect(
+          rows.filter((row) => row.shown !== null),
+          {
+            x1: 0,
+            x2: "shown",
+            y1: (row) => at(row) - 8,
+            y2: (row) => at(row) + 8,
+            fill: {value: (row) => colour(groupOf(row)), scale: null},
+            fillOpacity: 0.4,
+          },
+        ),
       Plot.link(
         rows.filter((row) => row.shown !== null && row.low !== null && row.high !== null),
         {

@@ -12,11 +12,11 @@ const SUSPECTED = "suspected";
 /** The height of the bar for the condition of a node. */
 const CONDITION_HEIGHT = 16;
 /** The height of the bar for an opinion. */
-const OPINION_HEIGHT = 5;
-/** The space between two bars, so that both outlines are visible. */
-const GAP = 2;
-/** The maximum number of rows of opinions in a lane. */
-const MAX_ROWS = 4;
+const OPINION_HEIGHT = 9;
+/** The space between two bars, so that both outlines and the names of the observers are visible. */
+const GAP = 4;
+/** The height of the heading of a group of lanes. */
+const HEADING_HEIGHT = 22;
 
 function drawLanes({x, lanes, from, until}, width) {
   if (!lanes.length || !(until > from)) return null;
@@ -25,15 +25,18 @@ function drawLanes({x, lanes, from, until}, width) {
       .filter((part) => part.until > from && part.from < until)
       .map((part) => ({...part, shownFrom: Math.max(from, part.from), shownUntil: Math.min(until, part.until)}));
   const packed = lanes.map((lane) => ({
-    name: lane.name,
+    ...lane,
     states: clipped(lane.states),
-    ...packedRows(clipped(lane.opinions)),
+    ...observerRows(clipped(lane.opinions)),
   }));
   let totalHeight = 0;
+  const hasGroups = new Set(packed.map((lane) => lane.group)).size > 1;
+  const firstOfGroups = packed.filter((lane, index) => hasGroups && lane.group !== packed[index - 1]?.group);
   for (const lane of packed) {
+    if (firstOfGroups.includes(lane)) totalHeight += HEADING_HEIGHT;
     lane.top = totalHeight + 5;
     lane.bottom = lane.top + CONDITION_HEIGHT + (lane.rows ? lane.rows * (OPINION_HEIGHT + GAP) + 1 : 0);
-    totalHeight = lane.bottom + 9;
+    totalHeight = lane.bottom + 3;
   }
   const longest = d3.max(packed, (lane) => textWidth(lane.name)) + 10;
   const margin = {left: Math.max(30, Math.min(longest, width < 500 ? 84 : 190)), right: 20, top: 4, bottom: 26};
@@ -56,8 +59,8 @@ function drawLanes({x, lanes, from, until}, width) {
       return {
         ...opinion,
         lane,
-        y1: opinion.dead ? y1 : y1 + 1.25,
-        y2: opinion.dead ? y1 + OPINION_HEIGHT : y1 + OPINION_HEIGHT - 1.25,
+        y1: opinion.dead ? y1 : y1 + 3,
+        y2: opinion.dead ? y1 + OPINION_HEIGHT : y1 + OPINION_HEIGHT - 3,
         fill: opinion.dead ? "var(--dead)" : "var(--suspected)",
       };
     }),
@@ -65,7 +68,7 @@ function drawLanes({x, lanes, from, until}, width) {
   return {
     above: null,
     below: x.label,
-    legend: lanesLegend(states, opinions),
+    legend: lanesLegend(states, opinions, lanes),
     chart: createPlot({width, height, x: xScale.plot, y: rowScale(margin.top, totalHeight)}, [
       ...axisX(xScale),
       // A thin line where the node is up.
@@ -84,6 +87,17 @@ function drawLanes({x, lanes, from, until}, width) {
         dx: -8,
         fontSize: 12,
       }),
+      Plot.text(firstOfGroups, {
+        x: () => from,
+        y: (lane) => lane.top - HEADING_HEIGHT / 2,
+        text: (lane) => shorten(lane.group, width - margin.left - margin.right),
+        textAnchor: "start",
+        fontWeight: 600,
+      }),
+      Plot.ruleX(
+        packed.flatMap((lane) => lane.heartbeats.map((at) => ({at, lane}))),
+        {x: "at", y1: ({lane}) => lane.top, y2: ({lane}) => lane.top + CONDITION_HEIGHT, stroke: "var(--accent)", strokeWidth: 3},
+      ),
       // The narrow bar of a leader lies on top of its faults.
       bars(d3.sort(states, (state) => state.y1), {minWidth: 2.5, stroke: "var(--paper)"}),
       bars(
@@ -93,6 +107,20 @@ function drawLanes({x, lanes, from, until}, width) {
       bars(
         opinions.filter((opinion) => opinion.wrong),
         {minWidth: 3, stroke: "var(--ink)", strokeWidth: 0.9},
+      ),
+      Plot.text(
+        opinions.filter((opinion) => opinion.isFirstInRow),
+        {
+          x: (opinion) => Math.max(opinion.shownFrom, xScale.toPixel.invert(margin.left + 44)),
+          y: (opinion) => (opinion.y1 + opinion.y2) / 2,
+          text: (opinion) => `by ${shorten(opinion.observer, 60, 11)}`,
+          textAnchor: "end",
+          dx: -4,
+          fontSize: 11,
+          fill: "var(--muted)",
+          stroke: "var(--paper)",
+          strokeWidth: 3,
+        },
       ),
       tooltips(lanePoints(states, opinions, x, xScale)),
     ]),
@@ -118,17 +146,13 @@ function bars(parts, {minWidth, ...options}) {
   });
 }
 
-/** Arranges opinions in rows, so that they overlap only where there are too many. */
-function packedRows(opinions) {
-  const ends = [];
-  const sorted = [...opinions].sort((a, b) => a.from - b.from || a.until - b.until);
-  for (const opinion of sorted) {
-    let row = ends.findIndex((end) => end <= opinion.from);
-    if (row < 0) row = ends.length < MAX_ROWS ? ends.push(0) - 1 : d3.leastIndex(ends);
-    ends[row] = Math.max(ends[row], opinion.until);
-    opinion.row = row;
-  }
-  return {opinions: sorted, rows: ends.length};
+/** Gives each observer its own row. */
+function observerRows(opinions) {
+  const rows = d3.groups(d3.sort(opinions, (opinion) => opinion.from), (opinion) => opinion.observer);
+  const placed = d3
+    .sort(rows, ([observer]) => observer)
+    .flatMap(([, ofObserver], row) => ofObserver.map((opinion, index) => ({...opinion, row, isFirstInRow: index === 0})));
+  return {opinions: placed, rows: rows.length};
 }
 
 /** The points with tooltips: several for a long bar, so that it reacts everywhere. */
@@ -164,8 +188,10 @@ function lanePoints(states, opinions, x, xScale) {
   ];
 }
 
-function lanesLegend(states, opinions) {
+function lanesLegend(states, opinions, lanes) {
   const entries = [[sample(18, svgElement("path", {d: "M1 7H17", stroke: "var(--line)", "stroke-width": 3})), "up"]];
+  if (lanes.some((lane) => lane.heartbeats.length))
+    entries.push([sample(8, svgElement("path", {d: "M4 0V14", stroke: "var(--accent)", "stroke-width": 3})), "heartbeat"]);
   for (const [condition, {name, fill}] of Object.entries(CONDITIONS)) {
     if (states.some((state) => state.condition === condition)) entries.push([areaSample(fill()), name]);
   }

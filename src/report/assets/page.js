@@ -1,13 +1,5 @@
 // Draws the charts from their JSON, and again when the width changes or the page is printed.
 
-const DRAWINGS = {
-  curves: drawCurves,
-  "stacked-bars": drawStackedBars,
-  lanes: drawLanes,
-  "error-bars": drawErrorBars,
-  heatmap: drawHeatmap,
-  points: drawPoints,
-};
 /** The width of an A4 page without its margins. */
 const PAPER_WIDTH = 680;
 
@@ -21,24 +13,7 @@ const charts = Array.from(document.querySelectorAll("figure.chart"), (figure) =>
 function draw(chart, width) {
   if (width === chart.width || width < 50) return;
   chart.width = width;
-  let drawn = null;
-  try {
-    drawn = DRAWINGS[chart.drawing.kind](chart.drawing, width);
-  } catch (error) {
-    // Draw the other charts all the same.
-    console.error(error);
-  }
-  const axisLabel = (text, side) => (text ? [element("p", {class: `axis ${side}`}, text)] : []);
-  chart.container.replaceChildren(
-    ...(drawn
-      ? [
-          ...(drawn.legend ? [drawn.legend] : []),
-          ...axisLabel(drawn.above, "over"),
-          drawn.chart,
-          ...axisLabel(drawn.below, "under"),
-        ]
-      : [element("p", {class: "nothing"}, "No data.")]),
-  );
+  drawChart(chart.container, chart.drawing, width);
   chart.figure.classList.add("drawn");
 }
 

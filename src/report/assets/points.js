@@ -3,7 +3,8 @@
 /** With more points, only those on the front get error bars. */
 const MAX_ERROR_BARS = 60;
 
-function drawPoints({x, y, points}, width) {
+/** `goal` is an optional box from the origin to its `x` and `y`. */
+function drawPoints({x, y, points, goal}, width) {
   const rows = points.flatMap((point) => {
     // A logarithmic axis has no zero. Draw the upper limit instead, if it is known.
     const shownY = y.logarithmic && !(point.y > 0) && point.y_range ? point.y_range[1] : point.y;
@@ -18,6 +19,8 @@ function drawPoints({x, y, points}, width) {
     ...rows.map((row) => row.y),
     ...withErrorBars.flatMap((row) => (row.isBound ? [] : (row.y_range ?? []))),
   ];
+  if (goal?.x) xValues.push(goal.x);
+  if (goal?.y) yValues.push(goal.y);
   const height = heightFor(width, 360);
   const fromZero = (axis, values) =>
     !axis.logarithmic && d3.min(values) >= 0 && d3.min(values) < 0.4 * d3.max(values) ? {from: 0} : {};
@@ -53,10 +56,20 @@ function drawPoints({x, y, points}, width) {
   return {
     above: y.label,
     below: x.label,
-    legend: pointsLegend(rows, groups, front),
+    legend: pointsLegend(rows, groups, front, goal),
     chart: createPlot({width, height, x: xScale.plot, y: yScale.plot}, [
       ...axisY(yScale),
       ...axisX(xScale),
+      goal &&
+        Plot.rect([goal], {
+          x1: xScale.domain[0],
+          x2: goal.x ?? xScale.domain[1],
+          y1: yScale.domain[0],
+          y2: goal.y ?? yScale.domain[1],
+          fill: "var(--colour-2)",
+          fillOpacity: 0.12,
+          stroke: "var(--colour-2)",
+        }),
       errorBars(
         withErrorBars.filter((row) => row.x_range),
         xScale,
@@ -135,7 +148,7 @@ function errorBars(rows, xScale, yScale, colourOf, isHorizontal) {
   });
 }
 
-function pointsLegend(rows, groups, front) {
+function pointsLegend(rows, groups, front, goal) {
   const entries =
     groups.length > 1 || groups[0]
       ? groups.map((group, number) => [sample(14, symbolSample(symbol(number), colour(number))), group || "other"])
@@ -151,5 +164,6 @@ function pointsLegend(rows, groups, front) {
     ]);
   }
   if (rows.some((row) => row.isBound)) entries.push(upperLimitEntry());
+  if (goal) entries.push([areaSample("none", {stroke: "var(--colour-2)"}), "your goals"]);
   return legend(entries);
 }

@@ -1,6 +1,6 @@
 // Stacked bars over periods of time.
 
-function drawStackedBars({x, y, categories, bars: stacks}, width) {
+function drawStackedBars({x, y, categories, bars: stacks, vertical_lines: lines}, width) {
   const occurs = categories.map((_, category) => stacks.some((stack) => stack.heights[category] > 0));
   const bars = stacks.flatMap((stack) => {
     let low = 0;
@@ -13,7 +13,7 @@ function drawStackedBars({x, y, categories, bars: stacks}, width) {
   });
   if (!stacks.length) return null;
   const height = heightFor(width, 300);
-  const margin = {right: 20, top: 8, bottom: 28};
+  const margin = {right: 20, top: lines.length ? 40 : 8, bottom: 28};
   // Bars start at zero, which a logarithmic axis cannot show.
   const yScale = createScale(
     {...y, logarithmic: false},
@@ -23,7 +23,11 @@ function drawStackedBars({x, y, categories, bars: stacks}, width) {
   );
   margin.left = axisMargin(yScale);
   const ends = stacks.flatMap((stack) => [stack.from, stack.until]);
-  const xScale = createScale(x, ends, [margin.left, width - margin.right], {tickDistance: width < 500 ? 64 : 88});
+  const xScale = createScale(x, [...ends, ...lines.map((line) => line.at)], [margin.left, width - margin.right], {
+    tickDistance: width < 500 ? 64 : 88,
+    // The axis of a histogram goes on, so that its limits can be seen.
+    ...(lines.length ? {padding: 0.1, from: d3.min(ends) < 0.7 * d3.max(ends) ? 0 : null} : {}),
+  });
   const narrowest = d3.min(stacks, (stack) => Math.abs(xScale.toPixel(stack.until) - xScale.toPixel(stack.from)));
   const inset = narrowest > 6 ? 0.75 : 0;
   return {
@@ -48,6 +52,7 @@ function drawStackedBars({x, y, categories, bars: stacks}, width) {
         stroke: narrowest > 3 ? "var(--paper)" : null,
         strokeWidth: 0.75,
       }),
+      ...verticalLineMarks(labelRows(lines, xScale, margin.left, width - margin.right), yScale),
       Plot.ruleY([0], {stroke: "var(--muted)"}),
       stackTips(stacks, categories, x, y),
     ]),

@@ -1,0 +1,106 @@
+//! `hbsim play`: opens the playground in a browser.
+
+use std::path::{Path, PathBuf};
+use std::{env, fs};
+
+use clap::Args;
+
+use super::inputs::{Overrides, read_scenario};
+use super::printing::{Status, output_target, print, print_to_stderr};
+use crate::commands::{ConditionsInput, ScenarioInput};
+use crate::error::Error;
+use crate::files::file_error;
+
+/// The page, or nothing. See `build.rs`.
+const EMBEDDED_PAGE: &str = include_str!(concat!(env!("OUT_DIR"), "/playground.html"));
+const SIGNATURE: &str = "<meta name=\"generator\" content=\"hbsim playground\"";
+/// The page opens the link that follows this text.
+const START_LINK: &str = "<meta name=\"start\" content=\"";
+
+#[derive(Debug, Args)]
+pub(super) struct PlayArguments {
+    /// A scenario file or the name of a built-in scenario [default: the first lesson]
+    scenario: Option<String>,
+    #[command(flatten)]
+    overrides: Overrides,
+    /// Only write the page to this file, or - for standard output
+    #[arg(long, short, value_name = "FILE")]
+    out: Option<PathBuf>,
+}
+
+pub(super) fn play(arguments: &PlayArguments) -> Result<Status, Error> {
+    let link = match &arguments.scenario {
+        Some(name) => link_to(&read_scenario(name, arguments.overrides.read()?)?)?,
+        None if arguments.overrides.is_empty() => String::new(),
+        None => {
+            return Err(Error::invalid("these options change a scenario, but none is named")
+                .with_help("name one: hbsim play first --nodes 6"));
+        }
+    };
+    let page = read_page()?.replacen(START_LINK, &format!("{START_LINK}{link}"), 1);
+    let write = |path: &Path| output_target(path, SIGNATURE, "use --out with another name")?(&page);
+    if let Some(path) = &arguments.out {
+        return write(path);
+    }
+    let path = cache_folder()?.join("playground.html");
+    write(&path)?;
+    if open::that_detached(&path).is_err() {
+        print_to_stderr("note: no browser could be started; open this file in one");
+    }
+    print(format_args!("{}\n", path.display()))
+}
+
+/// The page that `HBSIM_PLAYGROUND` names, or else the embedded one.
+fn read_page() -> Result<String, Error> {
+    let page = match env::var_os("HBSIM_PLAYGROUND").filter(|path| !path.is_empty()).map(PathBuf::from) {
+        Some(path) => fs::read_to_string(&path).map_err(|error| file_error("read", &path, &error))?,
+        None => EMBEDDED_PAGE.to_owned(),
+    };
+    if page.contains(SIGNATURE) {
+        return Ok(page);
+    }
+    Err(Error::system(
+        "this hbsim has no playground: run packages/web/build in its source folder, and set HBSIM_PLAYGROUND to the \
+         page that this writes",
+    ))
+}
+
+/// The link that opens a scenario in Explore. It contains no character that HTML would have to escape in an attribute,
+/// except for `&`.
+fn link_to(input: &ScenarioInput) -> Result<String, Error> {
+    input.read_first_cell()?;
+    let mut link = form_urlencoded::Serializer::new(String::new());
+    let input = match &input.conditions {
+        None | Some(ConditionsInput::BuiltIn(_)) => input.clone(),
+        Some(_) => input.resolved()?,
+    };
+    if ScenarioInput::built_in(&input.name).is_ok_and(|built_in| built_in.text == input.text) {
+        link.append_pair("scenario", &input.name);
+    } else {
+        link.append_pair("text", &input.text);
+        for file in input.read_first_cell()?.files {
+            link.append_pair("file", &file.name).append_pair("content", &file.text);
+        }
+    }
+    if let Some(ConditionsInput::BuiltIn(name)) = &input.conditions {
+        link.append_pair("in", name);
+    }
+    link.extend_pairs(input.set.iter().map(|set| ("set", set.to_string())));
+    link.extend_pairs(input.replications.map(|runs| ("set", format!("replications={runs}"))));
+    link.extend_pairs(input.nodes.map(|nodes| ("nodes", nodes.to_string())));
+    link.extend_pairs(input.seed.map(|seed| ("seed", seed.to_string())));
+    Ok(format!("#/explore?{}", link.finish().replace('&', "&amp;")))
+}
+
+fn cache_folder() -> Result<PathBuf, Error> {
+    let named =
+        ["XDG_CACHE_HOME", "LOCALAPPDATA"].into_iter().filter_map(env::var_os).find(|path| !path.is_empty());
+    let caches = named.map(PathBuf::from).or_else(|| Some(env::home_dir()?.join(".cache")));
+    let folder = caches
+        .ok_or_else(|| {
+            Error::system("there is no home folder for the page").with_help("use --out playground.html")
+        })?
+        .join("hbsim");
+    fs::create_dir_all(&folder).map_err(|error| file_error("create", &folder, &error))?;
+    Ok(folder)
+}

@@ -1,0 +1,106 @@
+//! What a form needs to know about a scenario or a sweep, before it is simulated.
+
+use std::collections::BTreeMap;
+use std::io;
+
+use serde::Serialize;
+
+use super::{ScenarioInput, Session};
+use crate::config::{Assignment, ValueKind};
+use crate::engine::ENGINE_REVISION;
+use crate::error::Error;
+use crate::report::Report;
+use crate::runner::Plan;
+use crate::scenario::Scenario;
+use crate::sweep::Sweep;
+use crate::units::numbers::rough_duration;
+use crate::units::time::Span;
+
+#[derive(Serialize)]
+struct Description<'a> {
+    engine: u32,
+    about: &'a str,
+    notice: &'a str,
+    evidence: &'a str,
+    nodes: u32,
+    is_sweep: bool,
+    /// The number of faults in the text, without those of the conditions.
+    faults: usize,
+    /// The estimated time of all runs on one thread.
+    time_s: f64,
+    time: String,
+    /// The keys that are numbers or durations, the latter in seconds.
+    numbers: BTreeMap<String, f64>,
+    /// The settings of a real system.
+    parameters: Vec<serde_json::Value>,
+}
+
+/// Describes the scenario, or the first cell of a sweep. Only the time is that of all cells.
+pub(super) fn describe(
+    input: &ScenarioInput,
+    axes: &[Assignment],
+    session: &Session,
+) -> Result<Report, Error> {
+    let mut document = input.document()?;
+    let faults = match document.root().get(&["faults".to_owned()]).map(|faults| &faults.kind) {
+        Some(ValueKind::List(faults)) => faults.len(),
+        _ => 0,
+    };
+    let plan = if axes.is_empty() && document.root().get(&["sweep".to_owned()]).is_none() {
+        Plan::of_scenarios(vec![input.read()?], false)
+    } else {
+        let sweep = Sweep::extract(&mut document, axes, &[])?;
+        Plan::of_sweep(document, input.input_files(), sweep)?
+    };
+    session.threads_for(&plan, true)?;
+    let time_s = (0..plan.groups()).map(|group| plan.cost(group).seconds(plan.replications(group), 1)).sum();
+    let scenario = &plan.scenario(0)?;
+    let description = Description {
+        engine: ENGINE_REVISION,
+        about: &scenario.about,
+        notice: &scenario.notice,
+        evidence: &scenario.evidence,
+        nodes: scenario.cluster().members,
+        is_sweep: !plan.axes().is_empty(),
+        faults,
+        time_s,
+        time: rough_duration(time_s),
+        numbers: numbers(scenario)?,
+        parameters: parameters(scenario),
+    };
+    let report = Report { title: scenario.name.clone(), warnings: scenario.warnings(), ..Report::default() };
+    Ok(report.with_object(&description))
+}
+
+fn numbers(scenario: &Scenario) -> Result<BTreeMap<String, f64>, Error> {
+    let resolved: toml::Table = scenario.to_resolved_toml()?.parse().map_err(io::Error::other)?;
+    let (mut numbers, mut open) = (BTreeMap::new(), Vec::from_iter(resolved));
+    while let Some((path, value)) = open.pop() {
+        let number = match value {
+            toml::Value::Table(table) => {
+                open.extend(table.into_iter().map(|(key, value)| (format!("{path}.{key}"), value)));
+                None
+            }
+            toml::Value::Integer(integer) => Some(integer as f64),
+            toml::Value::Float(float) => Some(float),
+            toml::Value::String(text) => text.parse().map(Span::seconds).ok(),
+            _ => None,
+        };
+        numbers.extend(number.map(|number| (path, number)));
+    }
+    Ok(numbers)
+}
+
+fn parameters(scenario: &Scenario) -> Vec<serde_json::Value> {
+    let described = scenario.parameters.iter().filter_map(|parameter| {
+        let value = parameter.value?;
+        Some(serde_json::json!({
+            "name": parameter.name,
+            "role": parameter.role,
+            "value": value,
+            "step": parameter.step,
+            "text": parameter.format(value),
+        }))
+    });
+    described.collect()
+}

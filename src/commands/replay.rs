@@ -1,0 +1,36 @@
+//! A part of one run, for a program that animates it.
+
+use super::command_line::command_line;
+use super::{Request, ScenarioInput, Session};
+use crate::error::Error;
+use crate::output::Replay;
+use crate::report::Report;
+use crate::runner::ScenarioRunner;
+use crate::units::range::TimeRange;
+
+pub(super) fn replay(
+    input: &ScenarioInput,
+    window: Option<[f64; 2]>,
+    session: &Session,
+) -> Result<Report, Error> {
+    let scenario = &input.read()?;
+    let duration = scenario.duration.seconds();
+    if let Some([from, until]) = window.filter(|[from, until]| !(0.0 <= *from && *from < until.min(duration)))
+    {
+        return Err(Error::invalid(format!("the time from {from} s to {until} s is not a part of the run"))
+            .with_help(format!("use a start and a later end between 0 and {duration}")));
+    }
+    let window = window.map(|[from, until]| TimeRange { from, until: until.min(duration) });
+    // The first simulation finds the nodes and the time to show, the second records their events.
+    let control = session.control_single_runs(scenario, 2)?;
+    let runner = ScenarioRunner { scenario, by_second: false };
+    let replay = Replay::new(scenario, runner.run(0, &control).ok_or_else(Error::interrupted)?, window);
+    let output = runner.simulate(0, Some(replay.event_filter()), &control).ok_or_else(Error::interrupted)?;
+    let same_run =
+        Request::Run { scenario: ScenarioInput { replications: Some(1), ..input.clone() }, traffic: false };
+    Ok(Report {
+        command: command_line(&same_run).unwrap_or_default(),
+        warnings: scenario.warnings(),
+        ..replay.report(&output.event_log)
+    })
+}
