@@ -29,3 +29,14 @@ jobs:
       - uses: actions/checkout@v5
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/lint
+
+  web:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v5
+      - uses: Swatinem/rust-cache@v2
+      - run: .ci/web
+      - uses: actions/upload-artifact@v4
+        with:
+          name: playground
+          path: packages/web/dist/playground.html

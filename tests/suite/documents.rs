@@ -36,7 +36,9 @@ use crate::golden::is_rewriting;
 use crate::program::{hbsim, project};
 
 /// The start of each command that is not run, and the reason.
-const NOT_RUN: [(&str, &str); 18] = [
+const NOT_RUN: [(&str, &str); 20] = [
+    ("packages/web/build", "a step of .ci/web"),
+    ("HBSIM_PLAYGROUND=", "needs the page, which .ci/web builds"),
     (".ci/run", "runs this test"),
     ("cargo build --release", "a step of .ci/run"),
     ("notebooks/run", "a step of .ci/nightly, which needs Python packages"),

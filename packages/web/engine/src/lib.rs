@@ -1,0 +1,79 @@
+//! hbsim as WebAssembly. Each function takes JSON and returns JSON. A failure is thrown as JSON, too.
+
+use std::ops::ControlFlow;
+
+use hbsim::{ConditionsInput, Error, InputFile, Report, Request, ScenarioInput, Session};
+use serde::{Deserialize, Serialize};
+use wasm_bindgen::prelude::wasm_bindgen;
+
+/// What a tab of a browser can be expected to have.
+const MAX_MEMORY_BYTES: u64 = 500_000_000;
+
+#[wasm_bindgen]
+extern "C" {
+    /// The worker defines it.
+    #[wasm_bindgen(js_name = reportProgress)]
+    fn report_progress(share_done: f64);
+}
+
+/// What the page can ask.
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Call {
+    /// The answer to a request.
+    Answer(Request),
+    /// The same, with the files to download.
+    AnswerWithFiles(Request),
+    /// The text of a built-in scenario.
+    BuiltIn(String),
+    /// The conditions that logs show.
+    Measure { ping: Vec<InputFile>, gc: Vec<InputFile>, base: Option<ConditionsInput> },
+}
+
+#[derive(Serialize)]
+struct Answer<'a> {
+    report: &'a Report,
+    /// What `--format json` prints.
+    json: String,
+    html: Option<String>,
+    csv: Option<String>,
+}
+
+/// Answers a [`Call`].
+#[wasm_bindgen]
+pub fn call(json: &str) -> Result<String, String> {
+    let call = serde_json::from_str(json).map_err(|error| {
+        // The position is one in the JSON, which the visitor never sees.
+        let message = error.to_string();
+        let message = message.rsplit_once(" at line ").map_or(&*message, |(reason, _)| reason);
+        to_json(&serde_json::json!({ "message": message, "diagnostics": [] }))
+    })?;
+    execute(call).map_err(|error| {
+        to_json(&serde_json::json!({ "message": error.to_string(), "diagnostics": error.diagnostics() }))
+    })
+}
+
+fn execute(call: Call) -> Result<String, Error> {
+    match call {
+        Call::Answer(request) => answer(&request, false),
+        Call::AnswerWithFiles(request) => answer(&request, true),
+        Call::BuiltIn(name) => Ok(to_json(&ScenarioInput::built_in(&name)?)),
+        Call::Measure { ping, gc, base } => {
+            Ok(to_json(&ConditionsInput::from_logs(&ping, &gc, base.as_ref())?))
+        }
+    }
+}
+
+fn answer(request: &Request, with_files: bool) -> Result<String, Error> {
+    let session = Session::new().threads(1).memory(MAX_MEMORY_BYTES).on_progress(|progress| {
+        report_progress(progress.share_done);
+        ControlFlow::Continue(())
+    });
+    let report = &session.answer(request)?;
+    let (html, csv) = with_files.then(|| (report.to_html(), report.to_csv(false))).unzip();
+    Ok(to_json(&Answer { report, json: report.to_json(), html, csv }))
+}
+
+fn to_json(value: &impl Serialize) -> String {
+    serde_json::to_string(value).expect("all keys are texts")
+}

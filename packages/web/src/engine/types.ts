@@ -1,0 +1,198 @@
+// The JSON that the engine reads and writes. The Rust types of the same names describe each field.
+
+export interface InputFile {
+  name: string;
+  text: string;
+}
+
+export interface Assignment {
+  key: string;
+  value: string;
+}
+
+export type Conditions = { built_in: string } | { measured: { text: string } };
+
+export interface ScenarioInput {
+  name: string;
+  text: string;
+  files: InputFile[];
+  set: Assignment[];
+  conditions?: Conditions | null;
+  nodes?: number | null;
+  seed?: number | null;
+  replications?: number | null;
+}
+
+export interface Goals {
+  detect?: string;
+  false_positives?: string;
+  survive?: string;
+}
+
+export type Request =
+  | "list_built_in"
+  | { describe: { scenario: ScenarioInput; axes?: Assignment[] } }
+  | { replay: { scenario: ScenarioInput; window?: number[] } }
+  | { run: { scenario: ScenarioInput } }
+  | { sweep: { scenario: ScenarioInput; axes?: Assignment[] } }
+  | { tune: { scenario: ScenarioInput } & Goals }
+  | { why: { scenario: ScenarioInput; wrong_opinion: number } };
+
+export interface Logs {
+  ping: InputFile[];
+  gc: InputFile[];
+  base?: Conditions;
+}
+
+export interface Failure {
+  message: string;
+  diagnostics: { reason: string; help: string | null; source: string | null; range: ByteRange | null }[];
+}
+
+export interface ByteRange {
+  start: number;
+  end: number;
+}
+
+export interface Chart {
+  title: string;
+  summary: string;
+  drawing: { kind: string } & Record<string, unknown>;
+}
+
+export interface Table {
+  columns: { name: string; is_numeric: boolean; is_minor: boolean }[];
+  rows: string[][];
+}
+
+export type Block =
+  | { kind: "paragraph" | "note" | "code" | "lines"; content: string }
+  | { kind: "facts"; content: [string, string][] }
+  | { kind: "table"; content: Table }
+  | { kind: "chart"; content: Chart };
+
+export interface Report {
+  title: string;
+  answer: string;
+  setup: string;
+  overview: Block[];
+  footer: string[];
+  command: string;
+  warnings: string[];
+  remarks: { text: string }[];
+  missed_goal: boolean;
+}
+
+/** A report, and the content of `--format json`. */
+export interface Answer<Data = unknown> {
+  report: Report;
+  data: Data;
+  html: string | null;
+  csv: string | null;
+}
+
+export interface BuiltIn {
+  name: string;
+  kind: "scenario" | "sweep" | "system";
+  about: string;
+}
+
+export interface Parameter {
+  name: string;
+  role: "interval" | "timeout" | null;
+  value: number;
+  step: number;
+  text: string;
+}
+
+export interface Description {
+  engine: number;
+  about: string;
+  notice: string;
+  evidence: string;
+  nodes: number;
+  is_sweep: boolean;
+  faults: number;
+  time_s: number;
+  numbers: Record<string, number>;
+  parameters: Parameter[];
+}
+
+export type Condition = "crashed" | "paused" | "partitioned" | "degraded" | "leader";
+
+export interface Period {
+  from: number;
+  until: number;
+}
+
+export interface State extends Period {
+  condition: Condition;
+  by_action: boolean;
+}
+
+export interface Opinion extends Period {
+  observer: string;
+  dead: boolean;
+  wrong: boolean;
+}
+
+export interface Node {
+  name: string;
+  is_member: boolean;
+  is_close: boolean;
+  states: State[];
+  opinions: Opinion[];
+}
+
+export interface Heartbeat {
+  observer: string;
+  subject: string;
+  at: number;
+  deadline: number;
+}
+
+export interface WrongOpinion {
+  number: number;
+  observer: string;
+  subject: string;
+  at: number;
+}
+
+export interface Recording extends Period {
+  seed: number;
+  digest: string;
+  is_whole_run: boolean;
+  interval: number;
+  detection: number | null;
+  false_positives: number;
+  nodes: Node[];
+  messages: { from: string; to: string; sent: number; is_lost: boolean }[];
+  heartbeats: Heartbeat[];
+  rumours: { from: string; to: string; subject: string; at: number }[];
+  wrong_opinions: WrongOpinion[];
+}
+
+export interface Bounds {
+  unit: string;
+  value: number | null;
+  low: number | null;
+  high: number | null;
+}
+
+export interface Setting {
+  interval: string;
+  timeout: string;
+  set: string[];
+  detection: Bounds;
+  false_positives: Bounds;
+  misses: string[];
+}
+
+export interface Tuning {
+  kept: boolean;
+  current: Setting;
+  recommendation: Setting | null;
+  best: Setting | null;
+  slower: Setting | null;
+  excluded: Setting | null;
+}

@@ -1,0 +1,109 @@
+// The frame of the page: the navigation, the address, and one of the three screens.
+
+import "../../../src/report/assets/page.css";
+import "./style.css";
+import { render } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { quick } from "./engine/engine";
+import { useAnswer } from "./engine/hooks";
+import type { Description } from "./engine/types";
+import { Explore } from "./explore/explore";
+import { Learn } from "./learn/learn";
+import { type Link, readLink, SCREENS, type Screen, writeLink } from "./link";
+import { CopyButton } from "./parts/buttons";
+import { startLink } from "./start";
+import { Tune } from "./tune/tune";
+
+const VIEWS = {
+  learn: { name: "Learn", View: Learn },
+  tune: { name: "Tune", View: Tune },
+  explore: { name: "Explore", View: Explore },
+};
+
+/** Browsers limit how often the address may change. */
+const ADDRESS_DELAY_MS = 200;
+
+interface State {
+  link: Link;
+  /** Why the last link could not be opened. */
+  damage?: string;
+}
+
+/** A damaged link leaves the page as it is. */
+function open(hash: string, before: Link): State {
+  try {
+    return { link: readLink(hash) };
+  } catch (error) {
+    return { link: before, damage: (error as Error).message };
+  }
+}
+
+function useEngineRevision(): string {
+  const scenario = { name: "any", text: "cluster.nodes = 2\ntopology.kind = 'swim'", files: [], set: [] };
+  return String(useAnswer<Description>(quick, { describe: { scenario } }).fresh?.data.engine ?? "");
+}
+
+function Page() {
+  const [{ link, damage }, setState] = useState(() => open(location.hash || startLink, readLink("")));
+  const revision = useEngineRevision();
+  const lastLinks = useRef<Partial<Record<Screen, Link>>>({});
+  lastLinks.current[link.screen] = link;
+
+  useEffect(() => {
+    const follow = ({ newURL }: HashChangeEvent) => setState(({ link }) => open(new URL(newURL).hash, link));
+    addEventListener("hashchange", follow);
+    return () => removeEventListener("hashchange", follow);
+  }, []);
+
+  const hash = writeLink({ ...link, engine: link.engine || revision });
+  useEffect(() => {
+    const write = () => history.replaceState(null, "", hash);
+    const timer = setTimeout(write, ADDRESS_DELAY_MS);
+    // The button Back must find the latest edit, even if a link is followed at once.
+    addEventListener("click", write, { capture: true, once: true });
+    return () => {
+      clearTimeout(timer);
+      removeEventListener("click", write, { capture: true });
+    };
+  }, [hash]);
+
+  const { View } = VIEWS[link.screen];
+  const change = (changes: Partial<Link>) => setState(({ link }) => ({ link: { ...link, ...changes } }));
+  return (
+    <div class="page">
+      {!link.embed && (
+        <header class="top">
+          <b>hbsim</b>
+          <nav aria-label="Screens">
+            {SCREENS.map((screen) => (
+              <a
+                key={screen}
+                href={writeLink(lastLinks.current[screen] ?? { screen })}
+                aria-current={screen === link.screen && "page"}
+              >
+                {VIEWS[screen].name}
+              </a>
+            ))}
+          </nav>
+          <CopyButton label="Copy link" text={new URL(hash, location.href).href} />
+        </header>
+      )}
+      <main>
+        {damage && (
+          <p class="failure" role="alert">
+            This link cannot be opened: {damage}. Ask for the whole link again.
+          </p>
+        )}
+        {link.engine && revision && link.engine !== revision && (
+          <p class="warning">
+            This link was made with engine revision {link.engine}, and this page has {revision}. The numbers can differ.
+          </p>
+        )}
+        <View link={link} change={change} />
+      </main>
+      <footer>Everything runs in your browser. Nothing is sent.</footer>
+    </div>
+  );
+}
+
+render(<Page />, document.getElementById("page") as HTMLElement);

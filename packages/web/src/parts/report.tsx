@@ -1,0 +1,88 @@
+// Shows the parts of a report, as the HTML reports do.
+
+import { useEffect } from "preact/hooks";
+import { drawChart } from "report-charts";
+import type { Block, Chart, Report, Table } from "../engine/types";
+import { Code } from "./buttons";
+import { useWidth } from "./screen";
+
+export function ChartView({ chart }: { chart: Chart }) {
+  const [ref, width] = useWidth<HTMLDivElement>();
+  const json = JSON.stringify(chart.drawing);
+  useEffect(() => {
+    if (ref.current && width > 50) drawChart(ref.current, JSON.parse(json), width);
+  }, [ref, json, width]);
+  return (
+    <figure class="chart">
+      <figcaption>{chart.title}</figcaption>
+      <div ref={ref} class="canvas" role="img" aria-label={chart.summary} />
+    </figure>
+  );
+}
+
+function TableView({ table: { columns, rows } }: { table: Table }) {
+  const classes = columns.map((column) => `${column.is_numeric ? "numeric" : ""} ${column.is_minor ? "minor" : ""}`);
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: what can be scrolled must be reachable with the keyboard
+    <div class="table" tabIndex={0}>
+      <table>
+        <thead>
+          <tr>{columns.map(({ name }, index) => (name ? <th class={classes[index]}>{name}</th> : <td />))}</tr>
+        </thead>
+        <tbody>
+          {rows.map((row) => (
+            <tr>
+              {row.map((cell, index) => (
+                <td class={classes[index]}>{cell}</td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+function BlockView({ block }: { block: Block }) {
+  switch (block.kind) {
+    case "paragraph":
+    case "note":
+      return <p class={block.kind}>{block.content}</p>;
+    case "code":
+      return <Code text={block.content} />;
+    case "lines":
+      return <pre>{block.content}</pre>;
+    case "table":
+      return <TableView table={block.content} />;
+    case "chart":
+      return <ChartView chart={block.content} />;
+    case "facts":
+      return <dl class="facts">{block.content.map(([name, value]) => [<dt>{name}</dt>, <dd>{value}</dd>])}</dl>;
+  }
+}
+
+export function Blocks({ blocks }: { blocks: Block[] }) {
+  return blocks.map((block) => <BlockView block={block} />);
+}
+
+/** The answer of a report, and what is doubtful about it. */
+export function Headline({ report }: { report: Report }) {
+  return (
+    <>
+      <p class="answer">{withAttachedUnits(report.answer)}</p>
+      {report.warnings.map((warning) => (
+        <p class="warning">Warning: {warning}.</p>
+      ))}
+      <p class="setup">{withAttachedUnits(report.setup)}</p>
+    </>
+  );
+}
+
+export function chartsOf(report: Report | undefined): Chart[] {
+  return report?.overview.flatMap((block) => (block.kind === "chart" ? [block.content] : [])) ?? [];
+}
+
+/** Prevents a line break between a number and its unit. */
+export function withAttachedUnits(text: string): string {
+  return text.replace(/(\d) (?=(%|m?s|min|h)(?![a-z]))/g, "$1\u00a0");
+}

@@ -1,0 +1,17 @@
+// The faults that a visitor adds. Each is one more `--set`.
+
+export const FAULTS = {
+  Crash: (node: string, at: string) => `{kind="crash",nodes="${node}",at="${at}"}`,
+  Pause: (node: string, at: string, length: string) => `{kind="pause",nodes="${node}",at="${at}",for="${length}"}`,
+  Isolate: (node: string, at: string, length: string) =>
+    `{kind="partition",isolate="${node}",at="${at}",for="${length}"}`,
+};
+
+export function isAddedFault(setting: string): boolean {
+  return /^faults(\.\d+=|=\[)\{kind=/.test(setting);
+}
+
+/** The setting that adds a fault to a scenario that has `count` faults. */
+export function faultSetting(fault: string, count: number): string {
+  return count ? `faults.${count}=${fault}` : `faults=[${fault}]`;
+}

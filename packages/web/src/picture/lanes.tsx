@@ -1,0 +1,194 @@
+// What an observer sees. Each node has a lane in which time runs from left to right, and the right edge is now.
+
+import type { ComponentChildren } from "preact";
+import { useMemo } from "preact/hooks";
+import { CONDITIONS, formatDuration } from "report-charts";
+import type { Node, Period, Recording } from "../engine/types";
+import { PHONE, useMedia, useWidth } from "../parts/screen";
+import { countKnowing, nameOf, type Silence, silencesIn } from "./moment";
+
+/** The parts of a lane, in pixels. */
+const RAMP_TOP = 4;
+const BAND_HEIGHT = 11;
+const BELOW_BASE = 20;
+const LABEL_WIDTH = 84;
+
+export interface LanesProps {
+  recording: Recording;
+  nodes: Node[];
+  /** Without an observer, a lane shows how many nodes consider its node dead. */
+  observer: string | undefined;
+  shown: Period;
+  /** The silence that fills the height of a lane, in seconds. */
+  scale: number;
+  showsTruth: boolean;
+  showsTimeout: boolean;
+  /** The moment of a silence to highlight. */
+  highlight?: { subject: string; at: number };
+  /** What is shown to the right of a lane. */
+  aside(node: Node): ComponentChildren;
+}
+
+interface LaneProps extends LanesProps {
+  node: Node;
+  x(time: number): number;
+  /** Where the ramps start. */
+  base: number;
+}
+
+export function Lanes(props: LanesProps) {
+  const [ref, width] = useWidth<HTMLDivElement>();
+  const { from, until } = props.shown;
+  const x = (time: number) => ((time - from) / (until - from)) * width;
+  const base = useMedia(PHONE) ? 34 : 48;
+  return (
+    <div class="lanes">
+      {props.nodes.map((node) => (
+        <div class="lane" key={node.name}>
+          <b>{node.name}</b>
+          <svg height={base + BELOW_BASE} aria-hidden="true">
+            <path class="base" d={`M0 ${base}H${width}`} />
+            {props.observer ? (
+              <Heartbeats {...props} node={node} x={x} base={base} />
+            ) : (
+              <Knowing {...props} node={node} x={x} base={base} />
+            )}
+            {props.showsTruth && <Truth {...props} node={node} x={x} base={base} />}
+          </svg>
+          <div class="aside">{props.aside(node)}</div>
+        </div>
+      ))}
+      <div class="lane axis">
+        <span />
+        <div ref={ref}>
+          <span>{formatDuration(until - from, 3)} ago</span>
+          <span>now</span>
+        </div>
+      </div>
+    </div>
+  );
+}
+
+/** The visible parts of some periods, with their position. */
+function visible<P extends Period>(periods: P[], { shown, x }: LaneProps) {
+  return periods
+    .filter(({ from, until }) => from <= shown.until && until > shown.from)
+    .map((period) => {
+      const left = x(Math.max(shown.from, period.from));
+      return { ...period, box: { x: left, width: Math.max(1.5, x(Math.min(shown.until, period.until)) - left) } };
+    });
+}
+
+function Heartbeats(props: LaneProps) {
+  const { recording, node, observer, shown, scale, highlight, x, base } = props;
+  const [heartbeats, lost] = useMemo(
+    () => [
+      recording.heartbeats.filter((one) => one.observer === observer && one.subject === node.name),
+      recording.messages.filter((one) => one.is_lost && one.from === node.name && one.to === observer),
+    ],
+    [recording, observer, node.name],
+  );
+  const y = (seconds: number) => base - Math.min(1, seconds / scale) * (base - RAMP_TOP);
+  const ramp = ({ from, until }: Silence) =>
+    `M${x(from)} ${base}L${x(Math.min(until, from + scale))} ${y(until - from)}H${x(until)}V${base}Z`;
+  const line = ({ from, until, timeout }: Silence) => `${x(Math.max(from, shown.from))} ${y(timeout)}H${x(until)}`;
+  const silences = silencesIn(heartbeats, shown);
+  const limited = silences.filter(({ timeout }) => timeout <= scale).reverse();
+  const opinions = visible(node.opinions, props).filter((opinion) => opinion.observer === observer);
+  const explained = silences.filter(
+    ({ from, until }) => highlight?.subject === node.name && from < highlight.at && highlight.at <= until,
+  );
+  return (
+    <>
+      <path class="ramp" d={silences.map(ramp).join("")} />
+      {opinions.map(({ box, dead }) => (
+        <rect class={dead ? "dead" : "suspected"} {...box} y={dead ? 0 : base - 8} height={dead ? base : 8} />
+      ))}
+      <path class="ramp explained" d={explained.map(ramp).join("")} />
+      <path class="tick" d={silences.map(({ from }) => `M${x(from)} ${base - 5}v9`).join("")} />
+      {props.showsTimeout && limited.length > 0 && (
+        <path class="timeout" d={`M${limited.toReversed().map(line).join("L")}`} />
+      )}
+      {props.showsTruth &&
+        lost
+          .filter(({ sent }) => shown.from <= sent && sent <= shown.until)
+          .map(({ sent }) => <rect class="lost" x={x(sent) - 2} y={base - 5} width={4} height={9} />)}
+    </>
+  );
+}
+
+/** How many nodes consider a node dead. */
+function Knowing(props: LaneProps) {
+  const { recording, node, shown, x, base } = props;
+  const steps = useMemo(() => {
+    const times = new Set(node.opinions.filter((one) => one.dead).flatMap((one) => [one.from, one.until + 1e-6]));
+    return [...times].sort((one, other) => one - other).map((time) => ({ time, count: countKnowing(node, time) }));
+  }, [node]);
+  const y = (count: number) => base - (count / (recording.nodes.length - 1)) * (base - RAMP_TOP);
+  const past = steps.filter(({ time }) => time <= shown.until).map(({ time, count }) => `H${x(time)}V${y(count)}`);
+  const [firstSuspicion] = visible(node.opinions, props).toSorted((one, other) => one.from - other.from);
+  return (
+    <>
+      {firstSuspicion && <rect class="suspected" {...firstSuspicion.box} y={base - 8} height={8} />}
+      <path class="dead" d={`M${x(recording.from)} ${base}${past.join("")}H${x(shown.until)}V${base}Z`} />
+    </>
+  );
+}
+
+/** What really happens to a node: a labelled band. */
+function Truth(props: LaneProps) {
+  const states = visible(props.node.states, props);
+  return states.map((state) => {
+    const { box, condition } = state;
+    // A leader can have a fault at the same time, so its band is drawn above the others.
+    const y = condition === "leader" ? RAMP_TOP : props.base + 6;
+    const isInside = box.width > LABEL_WIDTH;
+    const hasRoom = (other: typeof state) =>
+      other.from >= state.from || other.box.x + other.box.width < box.x - LABEL_WIDTH;
+    return (
+      <>
+        <rect {...box} y={y} height={BAND_HEIGHT} rx={2} fill={CONDITIONS[condition].fill()} />
+        {isInside && <rect class="plate" x={box.x + 6} y={y} width={LABEL_WIDTH - 12} height={BAND_HEIGHT} />}
+        {(isInside || (box.x > LABEL_WIDTH / 2 && states.every(hasRoom))) && (
+          <text
+            class="label"
+            x={isInside ? box.x + LABEL_WIDTH / 2 : box.x - 4}
+            y={y + 10}
+            text-anchor={isInside ? "middle" : "end"}
+          >
+            {nameOf(state)}
+          </text>
+        )}
+      </>
+    );
+  });
+}
+
+export function LanesLegend({
+  observer,
+  showsTruth,
+  showsTimeout,
+}: Pick<LanesProps, "observer" | "showsTruth" | "showsTimeout">) {
+  const entries = [
+    [observer, "heartbeat", <path class="tick" d="M9 2v10" />],
+    [observer, "silence", <path class="ramp" d="M1 13L17 2V13Z" />],
+    [observer && showsTimeout, "timeout", <path class="timeout" d="M0 7H18" />],
+    [observer && showsTruth, "lost", <rect class="lost" x="7" y="2" width="4" height="10" />],
+    [!observer, "suspected", <rect class="suspected" y="7" width="18" height="6" />],
+    [true, "declared dead", <rect class="dead" width="18" height="14" />],
+  ] as const;
+  return (
+    <ul class="legend">
+      {entries
+        .filter(([isShown]) => isShown)
+        .map(([, name, mark]) => (
+          <li>
+            <svg width="18" height="14" aria-hidden="true">
+              {mark}
+            </svg>
+            {name}
+          </li>
+        ))}
+    </ul>
+  );
+}

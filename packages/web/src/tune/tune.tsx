@@ -1,0 +1,202 @@
+// The calculator: a form on the left, and the answer of `hbsim tune` on the right.
+
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import { quick, slow } from "../engine/engine";
+import { useAnswer, useBuiltIn, useMeasured } from "../engine/hooks";
+import type { BuiltIn, Description, Goals, Logs, Tuning } from "../engine/types";
+import { assignment, changedScenario, type Link, type LinkProps, valueIn, withValue, writeLink } from "../link";
+import { Code, CopyButton } from "../parts/buttons";
+import { Blocks, Headline } from "../parts/report";
+import { Failures, Result, usePermission } from "../parts/status";
+import { LogFields } from "./logs";
+import { markdown } from "./markdown";
+import { TradeOff } from "./trade-off";
+
+const FIRST_SYSTEM = "kafka-consumer";
+const NETWORKS = {
+  rack: "one rack",
+  "": "a cloud zone",
+  busy: "busy cloud machines",
+  wan: "several regions",
+  quiet: "no faults, or only my logs",
+};
+const PERIODS = ["day", "week", "month", "quarter", "year"];
+
+function goalsOf(link: Link): Goals {
+  const rate = link["false-positives"];
+  return {
+    detect: link.detect ? `< ${link.detect}s` : undefined,
+    false_positives: rate ? `< ${rate}/${link.per || "month"}` : undefined,
+    survive: link.survive ? `${link.survive}s` : undefined,
+  };
+}
+
+export function Tune({ link, change }: LinkProps) {
+  const system = link.scenario || FIRST_SYSTEM;
+  const builtIn = useBuiltIn(system);
+  const [logs, setLogs] = useState<Logs>({ ping: [], gc: [] });
+  const hasLogs = logs.ping.length + logs.gc.length > 0;
+  const measured = useMeasured(hasLogs ? { ...logs, base: link.in ? { built_in: link.in } : undefined } : null);
+
+  const changed = builtIn.fresh && changedScenario(builtIn.fresh, link, link.set);
+  const scenario = changed && hasLogs ? measured.fresh && { ...changed, conditions: measured.fresh } : changed;
+  const defaults = useAnswer<Description>(quick, builtIn.fresh && { describe: { scenario: builtIn.fresh } });
+  const described = useAnswer<Description>(quick, scenario && { describe: { scenario } });
+  const { isAllowed, question } = usePermission(described);
+  const tuned = useAnswer<Tuning>(slow, scenario && isAllowed ? { tune: { scenario, ...goalsOf(link) } } : null);
+
+  return (
+    <div class="columns tune">
+      <form onSubmit={(event) => event.preventDefault()}>
+        <h1>Are my timeouts good?</h1>
+        <Fields {...{ link, change, system }} defaults={defaults.fresh?.data} />
+        <LogFields logs={logs} onChange={setLogs} />
+      </form>
+      <div>
+        <Failures of={[builtIn, measured, described]} />
+        {question}
+        <Result asked={tuned}>
+          {({ report, data }) => (
+            <>
+              <Headline report={report} />
+              <NearestGoals {...{ link, change }} tuning={data} />
+              <Blocks blocks={report.overview} />
+              {described.latest && (
+                <TradeOff
+                  tuning={data}
+                  scenario={tuned.fresh && scenario}
+                  description={described.latest.data}
+                  link={link}
+                />
+              )}
+              <p class="note">{report.footer.join(" ")}</p>
+              <div class="row">
+                <a class="button" href={linkToWatch(link, system, data)}>
+                  Watch it
+                </a>
+                <CopyButton label="Copy as Markdown" text={markdown(report)} />
+              </div>
+              <Code text={report.command} />
+            </>
+          )}
+        </Result>
+      </div>
+    </div>
+  );
+}
+
+function linkToWatch({ nodes, set, ...link }: Link, scenario: string, { recommendation }: Tuning): string {
+  return writeLink({
+    screen: "explore",
+    scenario,
+    nodes,
+    in: link.in || "zone",
+    set: [...set, ...(recommendation?.set ?? [])],
+  });
+}
+
+function Field({ label, children }: { label: string; children: ComponentChildren }) {
+  return (
+    // biome-ignore lint/a11y/noLabelWithoutControl: the control is among the children
+    <label class="field">
+      <span>{label}</span>
+      <span>{children}</span>
+    </label>
+  );
+}
+
+function Fields({ link, change, system, defaults }: LinkProps & { system: string; defaults?: Description }) {
+  const systems = useAnswer<BuiltIn[]>(quick, "list_built_in").fresh?.data.filter(({ kind }) => kind === "system");
+  const bound = (key: "detect" | "false-positives" | "survive" | "nodes" | "in" | "per", otherwise = "") => ({
+    value: link[key] || otherwise,
+    onInput: ({ currentTarget }: { currentTarget: HTMLInputElement | HTMLSelectElement }) =>
+      currentTarget.validity.valid && change({ [key]: currentTarget.value }),
+  });
+  const goal = { type: "number", min: 0, step: "any", placeholder: "no goal" } as const;
+  return (
+    <>
+      <Field label="System">
+        <select
+          value={system}
+          onChange={(event) => change({ scenario: event.currentTarget.value, set: [], nodes: "" })}
+        >
+          {(systems?.map(({ name }) => name).sort() ?? [system]).map((name) => (
+            <option value={name}>{name}</option>
+          ))}
+        </select>
+      </Field>
+      <p class="note">{defaults && `${defaults.about}. The preset is ${defaults.evidence}.`}</p>
+      <Field label="Nodes">
+        <input type="number" min={1} placeholder={String(defaults?.nodes ?? "")} {...bound("nodes")} />
+      </Field>
+      <Field label="Network">
+        <select {...bound("in")}>
+          {Object.entries(NETWORKS).map(([name, text]) => (
+            <option value={name}>{text}</option>
+          ))}
+        </select>
+      </Field>
+      <h2>My goals</h2>
+      <Field label="Detect a crash within">
+        <input {...goal} {...bound("detect")} /> s
+      </Field>
+      <Field label="False positives below">
+        <input {...goal} {...bound("false-positives")} />{" "}
+        <select aria-label="Period" {...bound("per", "month")}>
+          {PERIODS.map((period) => (
+            <option value={period}>/ {period}</option>
+          ))}
+        </select>
+      </Field>
+      <Field label="Survive a fault of">
+        <input {...goal} {...bound("survive")} /> s
+      </Field>
+      {Boolean(defaults?.parameters.length) && (
+        <details open={link.set.length > 0 || undefined}>
+          <summary>My current settings</summary>
+          <p class="note">The search keeps the values that you enter, like --set.</p>
+          {defaults?.parameters.map(({ name, text }) => (
+            <Field key={name} label={name}>
+              <input
+                type="text"
+                placeholder={text}
+                value={valueIn(link.set, name) ?? ""}
+                onInput={(event) => change({ set: withValue(link.set, name, event.currentTarget.value) })}
+              />
+            </Field>
+          ))}
+        </details>
+      )}
+    </>
+  );
+}
+
+/** A round goal that a result meets with a margin. */
+const goalAbove = (value: number) => String(Number((value * 1.12).toPrecision(2)));
+
+/** If no setting meets the goals: buttons for the nearest goals that one does meet. */
+function NearestGoals({ tuning: { best, slower, excluded }, link, change }: LinkProps & { tuning: Tuning }) {
+  const detect = (slower ?? (best?.misses.includes("detection") ? best : null))?.detection.high;
+  const rate = best?.misses.join() === "false_positives" && best.false_positives.high;
+  const options: [string, Partial<Link>][] = [];
+  if (detect) options.push([`Accept detection within ${goalAbove(detect)} s`, { detect: goalAbove(detect) }]);
+  if (rate) {
+    options.push([
+      `Accept ${goalAbove(rate)} false positives ${best.false_positives.unit}`,
+      { "false-positives": goalAbove(rate) },
+    ]);
+  }
+  const entered = link.set.filter((own) => valueIn(excluded?.set ?? [], assignment(own).key) !== undefined);
+  if (entered.length)
+    options.push(["Let the search change my settings", { set: link.set.filter((own) => !entered.includes(own)) }]);
+  return (
+    <div class="row">
+      {options.map(([label, changes]) => (
+        <button type="button" onClick={() => change(changes)}>
+          {label}
+        </button>
+      ))}
+    </div>
+  );
+}

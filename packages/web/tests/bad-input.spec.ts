@@ -1,0 +1,100 @@
+// Bad input gets a clear message. No script runs, the page stays usable, and the editor keeps its text.
+
+import { expect, type Page } from "@playwright/test";
+import { answer, open, score, test } from "./support";
+
+const SMALL = "duration = '1m'\ncluster.nodes = 5\ntopology.kind = 'swim'\n";
+const HTML = "</script><img src=x onerror=alert(1)>";
+
+const editor = (page: Page) => page.getByLabel("The scenario as TOML");
+
+for (const [hash, message] of [
+  ["#/explore?toml=cut-off", "This link cannot be opened: its scenario is cut off"],
+  [`#/${HTML}`, "This link cannot be opened: there is no screen"],
+  ["#/learn?seed=1e99", 'This link cannot be opened: "seed" is not a number'],
+]) {
+  test(`the link ${hash} leaves the editor as it is`, async ({ page }) => {
+    await open(page, "#/explore");
+    await expect(score(page)).toBeVisible();
+    await editor(page).fill(`# mine\n${SMALL}`);
+    await open(page, hash);
+    await expect(page.getByRole("alert")).toContainText(message ?? "");
+    await expect(editor(page)).toContainText("# mine");
+  });
+}
+
+for (const [hash, message] of [
+  [`#/explore?scenario=${HTML}`, "there is no scenario </script>"],
+  [`#/learn?lesson=2&set=${HTML}`, "--set </script>"],
+  [`#/tune?detect=${HTML}`, "write"],
+  ["#/explore?scenario=game&window=9,1", "is not a part of the run"],
+  ["#/explore?scenario=gossip&nodes=1000000", /memory|events/],
+  ["#/learn?lesson=5&nodes=1000000", /memory|events/],
+] as const) {
+  test(`the link ${hash} gets an error`, async ({ page }) => {
+    await open(page, hash);
+    await expect(page.getByRole("alert").first()).toContainText(message);
+    await open(page, "#/learn?guess=skip");
+    await expect(score(page)).toContainText("3 false positives");
+  });
+}
+
+test("a long simulation waits for permission", async ({ page }) => {
+  await open(page, "#/explore?scenario=first&nodes=100000");
+  await expect(page.getByRole("button", { name: "Simulate it" }).first()).toBeVisible();
+  await expect(answer(page)).toHaveCount(0);
+});
+
+test("a link of another engine says so", async ({ page }) => {
+  await open(page, "#/learn?engine=1");
+  await expect(page.locator(".warning")).toContainText("engine revision 1");
+});
+
+for (const [text, message, underlined] of [
+  ["# größer\ncluster.nodes = 'many'\ntopology.kind = 'swim'", "expected", "'many'"],
+  ["cluster.nodes = 5\n[topology\n", "error in scenario.toml", null],
+  [SMALL.replace("5", "1000000"), /memory|events/, null],
+] as const) {
+  test(`${JSON.stringify(text)} gets an error, and can be repaired`, async ({ page }) => {
+    await open(page, "#/explore");
+    await expect(score(page)).toBeVisible();
+    await editor(page).fill(text);
+    await expect(page.getByRole("alert")).toContainText(message);
+    if (underlined) await expect(page.locator(".cm-lintRange-error")).toHaveText(underlined);
+    await expect(editor(page)).toContainText("cluster.nodes = ");
+    await editor(page).fill(SMALL);
+    await expect(page.locator(".fresh .setup")).toContainText("5 nodes");
+  });
+}
+
+test("HTML in the name of a scenario is only text, also in its report", async ({ page }) => {
+  await open(page, `#/explore?tab=report&text=${encodeURIComponent(`name = '${HTML}'\nabout = '${HTML}'\n${SMALL}`)}`);
+  await expect(page.getByRole("heading", { level: 1 })).toHaveText(HTML);
+  await expect(page.frameLocator("iframe").locator("header")).toContainText(HTML);
+  await expect(page.locator("img")).toHaveCount(0);
+});
+
+test("the button Back brings an edited scenario back", async ({ page }) => {
+  await open(page, "#/explore");
+  await expect(score(page)).toBeVisible();
+  await editor(page).fill(`# mine\n${SMALL}`);
+  await page.getByRole("link", { name: /^game/ }).click();
+  await expect(editor(page)).not.toContainText("# mine");
+  await page.goBack();
+  await expect(editor(page)).toContainText("# mine");
+});
+
+for (const [bytes, message] of [
+  [[0x7f, 0x45, 0x4c, 0x46, 0, 0, 1], "photo is not a text file"],
+  [[0x1f, 0x8b, 9, 9], "photo is a damaged gzip file"],
+  [[0xff, 0xd8, 0xff, 0xe1], "photo"],
+] as const) {
+  test(`a log that begins with the bytes ${bytes} is refused`, async ({ page }) => {
+    await open(page, "#/tune");
+    await page.getByText("My logs", { exact: true }).click();
+    await page
+      .getByLabel("Ping logs")
+      .setInputFiles({ name: "photo", mimeType: "image/jpeg", buffer: Buffer.from(bytes) });
+    await expect(page.getByRole("alert")).toContainText(message);
+  });
+}

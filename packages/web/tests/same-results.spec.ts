@@ -1,0 +1,86 @@
+// The page and the command line give the same results.
+
+import { readFileSync, statSync } from "node:fs";
+import { expect, type Page } from "@playwright/test";
+import { answer, open, PLAYGROUND, score, shell, slide, test } from "./support";
+
+const names = (kind: string): string[] =>
+  shell(`hbsim list ${kind} --format csv`)
+    .trim()
+    .split("\n")
+    .slice(1)
+    .map((row) => row.split(",")[0] ?? "");
+
+async function expectDigestOfCommand(page: Page) {
+  const command = await page.locator(".repeat pre").textContent();
+  expect(shell(command ?? "")).toContain(`digest ${await page.locator(".digest").textContent()}`);
+}
+
+for (const kind of ["scenarios", "sweeps", "systems"]) {
+  test(`all built-in ${kind} have the native digest, by their copied command`, async ({ page }) => {
+    test.setTimeout(1_200_000);
+    const permit = page.getByRole("button", { name: "Simulate it" }).first();
+    await page.addLocatorHandler(permit, () => permit.click(), { noWaitAfter: true });
+    expect(names(kind).length).toBeGreaterThan(3);
+    for (const name of names(kind)) {
+      await open(page, `#/explore?scenario=${name}&tab=replay&set=replications=1`);
+      await expect(page.locator(".repeat pre"), name).toContainText(`hbsim run ${name} `);
+      await expectDigestOfCommand(page);
+    }
+  });
+}
+
+test("the command of a changed lesson gives its digest", async ({ page }) => {
+  await open(page, "#/learn?lesson=7&seed=5");
+  await slide(page, "timeout", 9);
+  await expect(score(page)).toBeVisible();
+  await page.getByRole("button", { name: "Isolate" }).click();
+  await expect(page.locator(".repeat pre")).toContainText("partition");
+  await expectDigestOfCommand(page);
+});
+
+for (const [system, goals, options] of [
+  ["kafka-consumer", "", ""],
+  ["kafka-consumer", "detect=40&false-positives=1&per=quarter", "--detect 40s --false-positives 1/quarter"],
+  ["kafka-consumer", "detect=2&false-positives=1&per=year", "--detect 2s --false-positives 1/year"],
+  ["kubernetes-node", "detect=40&false-positives=1", "--detect 40s --false-positives 1/month"],
+  ["kubernetes-liveness", "survive=60", "--survive 60s"],
+  ["haproxy", "detect=5&nodes=10", "--detect 5s --nodes 10"],
+  ["etcd-raft", "survive=3&in=rack", "--survive 3s --in rack"],
+  ["zookeeper-session", "false-positives=1&in=busy", "--false-positives 1/month --in busy"],
+  ["patroni", "detect=20", "--detect 20s"],
+  ["bfd", "false-positives=10&per=day", "--false-positives 10/day"],
+]) {
+  test(`Tune says the same as hbsim tune ${system} ${options}`, async ({ page }) => {
+    const native = JSON.parse(shell(`hbsim tune ${system} ${options} --format json`));
+    await open(page, `#/tune?scenario=${system}&${goals}`);
+    await expect(answer(page)).toHaveText(native.answer);
+    if (native.recommendation && !native.kept) {
+      await expect(page.locator(".code pre").first()).toHaveText(native.recommendation.settings.join("\n"));
+    }
+  });
+}
+
+test("the CSV of a sweep is that of its command", async ({ page }) => {
+  await open(page, "#/explore?scenario=lossy-network&nodes=20&set=replications=4");
+  await page.getByRole("button", { name: "Sweep" }).click();
+  const download = page.waitForEvent("download");
+  await page.getByRole("button", { name: "Download the CSV of the sweep" }).click();
+  const csv = readFileSync(await (await download).path(), "utf8");
+  expect(csv.split("\n").length).toBeGreaterThan(6);
+  expect(csv).toBe(shell(`${await page.locator(".code pre").textContent()} --format csv`));
+});
+
+test("hbsim play starts with a file of the user, and with the log that it names", async ({ page }, info) => {
+  const file = info.outputPath("page.html");
+  const own = "scenarios/measured-pauses.toml --nodes 5 --seed 3 --replications 1";
+  shell(`hbsim play ${own} --out '${file}'`);
+  await open(page, "", file);
+  await expect(score(page)).toBeVisible();
+  expect(shell(`hbsim run ${own}`)).toContain(`digest ${await page.locator(".digest").textContent()}`);
+  await expect(page).not.toHaveURL(/content=/);
+});
+
+test("the page has at most 3.5 MB", () => {
+  expect(statSync(PLAYGROUND).size).toBeLessThanOrEqual(3_500_000);
+});

@@ -1,0 +1,80 @@
+// What all tests in the browser share.
+
+import { spawnSync } from "node:child_process";
+import { resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import { test as base, expect, type Page } from "@playwright/test";
+import axe from "axe-core";
+
+export const PROJECT = resolve(import.meta.dirname, "../../..");
+export const PLAYGROUND = resolve(PROJECT, "packages/web/dist/playground.html");
+const PROGRAMS = process.env.HBSIM_PROGRAMS ?? resolve(PROJECT, "target/release");
+
+export const VIEWS = [
+  { name: "light", width: 1280, height: 900, colorScheme: "light" },
+  { name: "dark", width: 1280, height: 900, colorScheme: "dark" },
+  { name: "phone", width: 390, height: 800, colorScheme: "light" },
+  { name: "phone-dark", width: 390, height: 800, colorScheme: "dark" },
+] as const;
+
+/** Each test fails if its page asks for anything but a file that the test opens, shows a dialog, or logs an error. */
+export const test = base.extend({
+  page: async ({ page }, use) => {
+    const problems: string[] = [];
+    page.on("request", (request) => {
+      const isOpened = request.isNavigationRequest() && request.url().startsWith("file:");
+      if (!isOpened && !request.url().startsWith("blob:")) problems.push(`request: ${request.url()}`);
+    });
+    page.on("console", (message) => problems.push(`console: ${message.text()}`));
+    page.on("pageerror", (error) => problems.push(`error: ${error.stack}`));
+    page.on("dialog", (dialog) => {
+      problems.push(`dialog: ${dialog.message()}`);
+      dialog.dismiss();
+    });
+    await use(page);
+    expect(problems).toEqual([]);
+  },
+});
+
+export async function open(page: Page, hash = "", file = PLAYGROUND) {
+  await page.goto(pathToFileURL(file).href + hash);
+}
+
+/** Runs a command line in which `hbsim` is the native program. Returns what it prints. */
+export function shell(command: string, cwd = PROJECT): string {
+  const env = {
+    ...process.env,
+    PATH: `${PROGRAMS}:${PROGRAMS}/examples:${process.env.PATH}`,
+    HBSIM_PLAYGROUND: PLAYGROUND,
+  };
+  const { status, stdout, stderr } = spawnSync("sh", ["-c", command], { encoding: "utf8", env, cwd });
+  // 1 means that a goal was not met.
+  expect([0, 1], `${command}: ${stderr}`).toContain(status);
+  return stdout;
+}
+
+/** The results of the run in the picture, once they are up to date. */
+export const score = (page: Page) => page.locator(".score.fresh");
+export const answer = (page: Page) => page.locator(".fresh .answer").first();
+
+export async function slide(page: Page, name: string, value: number) {
+  await page.getByRole("slider", { name, exact: true }).fill(String(value));
+}
+
+export async function screenshot(page: Page, name: string, fullPage = true) {
+  await page.screenshot({ path: resolve(PROJECT, `target/web/screenshots/${name}.png`), fullPage });
+}
+
+export async function expectAccessibleAndNarrow(page: Page) {
+  await page.evaluate(axe.source);
+  const violations = await page.evaluate(async () => {
+    const runOnly = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "best-practice"];
+    const { violations } = await (window as unknown as { axe: typeof axe }).axe.run({ runOnly, iframes: false });
+    return violations.map(({ help, nodes }) => `${help}: ${nodes[0]?.html.slice(0, 160)}`);
+  });
+  expect.soft(violations).toEqual([]);
+  const { scrollWidth, clientWidth } = await page
+    .locator("html")
+    .evaluate(({ scrollWidth, clientWidth }) => ({ scrollWidth, clientWidth }));
+  expect.soft(scrollWidth, "the page is wider than the screen").toBeLessThanOrEqual(clientWidth);
+}

@@ -1,0 +1,46 @@
+// The calculator.
+
+import { readFileSync } from "node:fs";
+import { gzipSync } from "node:zlib";
+import { expect } from "@playwright/test";
+import { answer, open, PROJECT, score, test } from "./support";
+
+test("a system is reviewed first, then goals give lines to copy, which can be watched", async ({ page, context }) => {
+  await context.grantPermissions(["clipboard-read", "clipboard-write"]);
+  await open(page, "#/tune");
+  await expect(answer(page)).toContainText("A dead machine is detected within 45 s");
+  await expect(page.locator(".chart")).toContainText("other timeouts");
+  await page.getByLabel("Detect a crash within").fill("40");
+  await expect(answer(page)).toContainText("Use session.timeout.ms=38000");
+  await page.getByRole("button", { name: "Copy as Markdown" }).click();
+  expect(await page.evaluate(() => navigator.clipboard.readText())).toContain("| session.timeout.ms | 38000 |");
+  await page.getByRole("link", { name: "Watch it" }).click();
+  await expect(score(page)).toContainText(/Detection after 3[5-8]/);
+});
+
+for (const nearest of [/^Accept detection/, /^Accept .* false positives/]) {
+  test(`impossible goals offer no configuration, but ${nearest.source} does`, async ({ page }) => {
+    await open(page, "#/tune?detect=10&false-positives=1");
+    await expect(answer(page)).toContainText("No setting");
+    await expect(page.locator(".code", { hasText: "consumer.properties" })).toHaveCount(0);
+    await page.getByRole("button", { name: nearest }).click();
+    await expect(answer(page)).toContainText("meets both goals");
+  });
+}
+
+test("a search can be cancelled, and the next one works", async ({ page }) => {
+  await open(page, "#/tune?scenario=memberlist-local&detect=5&false-positives=1");
+  await page.getByRole("button", { name: "Cancel" }).click();
+  await expect(page.getByText("Cancelled.")).toBeVisible();
+  await page.getByLabel("System").selectOption("bfd");
+  await expect(page.locator(".fresh .setup")).toContainText("bfd");
+});
+
+test("a gzipped log is used, and stays out of the link", async ({ page }) => {
+  await open(page, "#/tune");
+  await page.getByText("My logs", { exact: true }).click();
+  const buffer = gzipSync(readFileSync(`${PROJECT}/scenarios/measured/gc.log`));
+  await page.getByLabel("GC logs").setInputFiles({ name: "mine.gz", mimeType: "application/gzip", buffer });
+  await expect(page.locator(".result .fresh")).toContainText("mine.gz");
+  expect(page.url()).not.toContain("mine");
+});
