@@ -8,6 +8,7 @@ use clap::Args;
 use super::inputs::{Overrides, read_scenario};
 use super::printing::{Status, output_target, print, print_to_stderr};
 use crate::commands::{ConditionsInput, ScenarioInput};
+use crate::config::InputFile;
 use crate::error::Error;
 use crate::files::file_error;
 
@@ -16,6 +17,8 @@ const EMBEDDED_PAGE: &str = include_str!(concat!(env!("OUT_DIR"), "/playground.h
 const SIGNATURE: &str = "<meta name=\"generator\" content=\"hbsim playground\"";
 /// The page opens the link that follows this text.
 const START_LINK: &str = "<meta name=\"start\" content=\"";
+/// JavaScript rounds larger numbers.
+const MAX_SEED: u64 = 999_999_999_999_999;
 
 #[derive(Debug, Args)]
 pub(super) struct PlayArguments {
@@ -68,22 +71,27 @@ fn read_page() -> Result<String, Error> {
 /// The link that opens a scenario in Explore. It contains no character that HTML would have to escape in an attribute,
 /// except for `&`.
 fn link_to(input: &ScenarioInput) -> Result<String, Error> {
-    input.read_first_cell()?;
+    let mut files = input.read_first_cell()?.files;
+    if input.seed.is_some_and(|seed| seed > MAX_SEED) {
+        return Err(Error::invalid("this seed is too large for a browser")
+            .with_help("use one with at most 15 digits"));
+    }
     let mut link = form_urlencoded::Serializer::new(String::new());
-    let input = match &input.conditions {
-        None | Some(ConditionsInput::BuiltIn(_)) => input.clone(),
-        Some(_) => input.resolved()?,
-    };
     if ScenarioInput::built_in(&input.name).is_ok_and(|built_in| built_in.text == input.text) {
         link.append_pair("scenario", &input.name);
+        files.clear();
     } else {
         link.append_pair("text", &input.text);
-        for file in input.read_first_cell()?.files {
-            link.append_pair("file", &file.name).append_pair("content", &file.text);
+    }
+    if let Some(conditions) = &input.conditions {
+        link.append_pair("in", conditions.name());
+        if !matches!(conditions, ConditionsInput::BuiltIn(_)) {
+            files.push(InputFile::new(conditions.name(), conditions.text()?));
         }
     }
-    if let Some(ConditionsInput::BuiltIn(name)) = &input.conditions {
-        link.append_pair("in", name);
+    // Files can come from logs. The page keeps them out of its address.
+    for file in files {
+        link.append_pair("file", &file.name).append_pair("content", &file.text);
     }
     link.extend_pairs(input.set.iter().map(|set| ("set", set.to_string())));
     link.extend_pairs(input.replications.map(|runs| ("set", format!("replications={runs}"))));

@@ -13,22 +13,22 @@ use crate::report::Report;
 use crate::runner::Plan;
 use crate::scenario::Scenario;
 use crate::sweep::Sweep;
-use crate::units::numbers::rough_duration;
 use crate::units::time::Span;
 
 #[derive(Serialize)]
 struct Description<'a> {
     engine: u32,
     about: &'a str,
-    notice: &'a str,
     evidence: &'a str,
     nodes: u32,
-    is_sweep: bool,
+    /// The keys that are swept.
+    swept: Vec<&'a str>,
     /// The number of faults in the text, without those of the conditions.
     faults: usize,
     /// The estimated time of all runs on one thread.
     time_s: f64,
-    time: String,
+    /// The scenario with all changes and all defaults, like `hbsim show --resolved`.
+    resolved: &'a str,
     /// The keys that are numbers or durations, the latter in seconds.
     numbers: BTreeMap<String, f64>,
     /// The settings of a real system.
@@ -55,25 +55,25 @@ pub(super) fn describe(
     session.threads_for(&plan, true)?;
     let time_s = (0..plan.groups()).map(|group| plan.cost(group).seconds(plan.replications(group), 1)).sum();
     let scenario = &plan.scenario(0)?;
+    let resolved = &scenario.to_resolved_toml()?;
     let description = Description {
         engine: ENGINE_REVISION,
         about: &scenario.about,
-        notice: &scenario.notice,
         evidence: &scenario.evidence,
         nodes: scenario.cluster().members,
-        is_sweep: !plan.axes().is_empty(),
+        swept: plan.axes().iter().map(|axis| axis.path.as_str()).collect(),
         faults,
         time_s,
-        time: rough_duration(time_s),
-        numbers: numbers(scenario)?,
+        resolved,
+        numbers: numbers(resolved)?,
         parameters: parameters(scenario),
     };
     let report = Report { title: scenario.name.clone(), warnings: scenario.warnings(), ..Report::default() };
     Ok(report.with_object(&description))
 }
 
-fn numbers(scenario: &Scenario) -> Result<BTreeMap<String, f64>, Error> {
-    let resolved: toml::Table = scenario.to_resolved_toml()?.parse().map_err(io::Error::other)?;
+fn numbers(text: &str) -> Result<BTreeMap<String, f64>, Error> {
+    let resolved: toml::Table = text.parse().map_err(io::Error::other)?;
     let (mut numbers, mut open) = (BTreeMap::new(), Vec::from_iter(resolved));
     while let Some((path, value)) = open.pop() {
         let number = match value {

@@ -155,14 +155,14 @@ fn no_such_scenario(name: &str) -> Error {
 }
 
 impl ConditionsInput {
-    pub(super) fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         match self {
             ConditionsInput::BuiltIn(name) | ConditionsInput::File(InputFile { name, .. }) => name,
             ConditionsInput::Measured { .. } => "measured",
         }
     }
 
-    pub(super) fn text(&self) -> Result<&str, Error> {
+    pub(crate) fn text(&self) -> Result<&str, Error> {
         match self {
             ConditionsInput::BuiltIn(name) => {
                 built_in::find_conditions(name).map(|found| found.text).ok_or_else(|| {

@@ -156,7 +156,7 @@ impl<'a> Timeline<'a> {
         let mut lanes = self.lanes(window);
         for lane in &mut lanes {
             let is_cut_off = lane.states.iter().any(|state| state.condition == NodeCondition::Partitioned);
-            lane.group = if is_cut_off { "the side that is cut off" } else { "the other side" }.to_owned();
+            lane.group = if is_cut_off { "the side that is cut off" } else { "the main side" }.to_owned();
         }
         lanes.sort_by(|one, other| one.group.cmp(&other.group));
         self.chart(title, lanes, window, partition.from)

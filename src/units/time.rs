@@ -358,9 +358,12 @@ impl serde::Serialize for Span {
 }
 
 impl<'a> serde::Deserialize<'a> for Span {
-    /// Reads a duration from a binary record.
+    /// The reverse of serialising it.
     fn deserialize<D: serde::Deserializer<'a>>(deserializer: D) -> Result<Span, D::Error> {
-        u64::deserialize(deserializer).map(Span)
+        match deserializer.is_human_readable() {
+            true => String::deserialize(deserializer)?.parse().map_err(serde::de::Error::custom),
+            false => u64::deserialize(deserializer).map(Span),
+        }
     }
 }
 

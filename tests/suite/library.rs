@@ -48,7 +48,10 @@ fn simulating_requests() -> [(&'static str, Value); 5] {
 
 #[test]
 fn a_request_gives_the_same_bytes_as_its_command() {
-    let tune = ("tune - --detect 20s", json!({ "tune": { "scenario": input(SMALL), "detect": "20s" } }));
+    let tune = (
+        "tune - --detect 20s --survive 2s",
+        json!({ "tune": { "scenario": input(SMALL), "detect": "20s", "survive": "2s" } }),
+    );
     for (command, request) in simulating_requests().into_iter().chain([tune]) {
         let report = answer(&request, &Session::new()).expect(command);
         let mut formats = vec![("", report.to_string()), ("--format json", report.to_json())];

@@ -96,10 +96,7 @@ fn a_description_has_the_time_of_all_cells_of_a_sweep() {
     let describe = |scenario, axes| answer(&Request::Describe { scenario, axes }).1;
     let one = describe(built_in("gc-pauses"), Vec::new());
     let three = describe(built_in("gc-pauses"), vec![Assignment::new("seed", "1..3")]);
-    assert_eq!(
-        (&one["is_sweep"], &three["is_sweep"], &one["faults"]),
-        (&json!(false), &json!(true), &json!(1))
-    );
+    assert_eq!((&one["swept"], &three["swept"], &one["faults"]), (&json!([]), &json!(["seed"]), &json!(1)));
     assert!((seconds(&three, "time_s") / seconds(&one, "time_s") - 3.0).abs() < 1e-9);
-    assert_eq!(describe(built_in("interval-timeout").set("sweep", "{}"), Vec::new())["is_sweep"], false);
+    assert_eq!(describe(built_in("interval-timeout").set("sweep", "{}"), Vec::new())["swept"], json!([]));
 }

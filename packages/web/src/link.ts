@@ -11,7 +11,8 @@ const KEYS = [
   ...["lesson", "stage", "guess", "scenario", "nodes", "seed", "in", "t", "window", "tab"],
   ...["detect", "false-positives", "per", "survive", "embed", "engine"],
 ] as const;
-const NUMBERS: Key[] = ["lesson", "stage", "nodes", "seed", "t", "engine"];
+const INTEGERS: Key[] = ["lesson", "stage", "nodes", "seed", "engine"];
+const DECIMALS: Key[] = ["t", "detect", "false-positives", "survive"];
 const MAX_TEXT_BYTES = 1_000_000;
 
 type Key = (typeof KEYS)[number];
@@ -38,9 +39,9 @@ export function readLink(hash: string): Link {
   const screen = SCREENS.find((screen) => screen === (path || "learn"));
   if (!screen) throw new Error(`there is no screen "${path.slice(0, 40)}"`);
   const values = new URLSearchParams(query);
-  for (const key of NUMBERS) {
-    const pattern = key === "t" ? /^\d{1,9}(\.\d+)?$/ : /^\d{0,15}$/;
-    if (values.has(key) && !pattern.test(values.get(key) ?? "")) throw new Error(`"${key}" is not a number`);
+  for (const key of [...INTEGERS, ...DECIMALS]) {
+    const pattern = INTEGERS.includes(key) ? /^\d{0,15}$/ : /^\d{0,15}(\.\d+)?(e-?\d)?$/;
+    if (!pattern.test(values.get(key) ?? "")) throw new Error(`"${key}" is not a number`);
   }
   const packed = values.get("toml");
   return {
@@ -106,4 +107,9 @@ export function changedScenario(scenario: ScenarioInput, link: Link, settings: s
     seed: link.seed ? Number(link.seed) : null,
     conditions: link.in ? { built_in: link.in } : null,
   };
+}
+
+/** A key cannot be both set and swept. */
+export function withoutKeys(scenario: ScenarioInput, swept: string[]): ScenarioInput {
+  return { ...scenario, set: scenario.set.filter(({ key }) => !swept.includes(key)) };
 }

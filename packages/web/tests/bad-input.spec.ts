@@ -26,7 +26,7 @@ for (const [hash, message] of [
 for (const [hash, message] of [
   [`#/explore?scenario=${HTML}`, "there is no scenario </script>"],
   [`#/learn?lesson=2&set=${HTML}`, "--set </script>"],
-  [`#/tune?detect=${HTML}`, "write"],
+  [`#/tune?detect=${HTML}`, '"detect" is not a number'],
   ["#/explore?scenario=game&window=9,1", "is not a part of the run"],
   ["#/explore?scenario=gossip&nodes=1000000", /memory|events/],
   ["#/learn?lesson=5&nodes=1000000", /memory|events/],
@@ -35,7 +35,7 @@ for (const [hash, message] of [
     await open(page, hash);
     await expect(page.getByRole("alert").first()).toContainText(message);
     await open(page, "#/learn?guess=skip");
-    await expect(score(page)).toContainText("3 false positives");
+    await expect(score(page)).toContainText(", 3 false positives");
   });
 }
 
@@ -74,13 +74,16 @@ test("HTML in the name of a scenario is only text, also in its report", async ({
   await expect(page.locator("img")).toHaveCount(0);
 });
 
-test("the button Back brings an edited scenario back", async ({ page }) => {
+test("an edited scenario can be brought back after another one was chosen", async ({ page }) => {
   await open(page, "#/explore");
   await expect(score(page)).toBeVisible();
   await editor(page).fill(`# mine\n${SMALL}`);
   await page.getByRole("link", { name: /^game/ }).click();
   await expect(editor(page)).not.toContainText("# mine");
   await page.goBack();
+  await expect(editor(page)).toContainText("# mine");
+  await page.goForward();
+  await page.getByRole("link", { name: "Back to your edited scenario" }).click();
   await expect(editor(page)).toContainText("# mine");
 });
 

@@ -1,7 +1,7 @@
 // The lessons can be played, and their numbers are true.
 
 import { readFileSync } from "node:fs";
-import { expect } from "@playwright/test";
+import { expect, type Page } from "@playwright/test";
 import { answer, open, PROJECT, score, slide, test } from "./support";
 
 test("the game can be played by keyboard, in steps", async ({ page }) => {
@@ -29,10 +29,14 @@ test("time runs after Start, and Space stops it", async ({ page }) => {
   await expect(page.getByRole("button", { name: "Play" })).toBeVisible();
 });
 
+const chart = (page: Page) => page.locator(".chart");
+
 for (const [hash, sliders, place, numbers] of [
   ["lesson=1", { timeout: 1.5 }, score, { "0.8 s": "806 ms", "11 times": "11 false positives" }],
   ["lesson=1", { timeout: 12 }, score, { "11.3 s": "11.3 s", "never wrong": "no false positives" }],
   ["lesson=2", {}, answer, { "12.6 s": "12.6 s on average", "15.1 s": "15.1 s at most" }],
+  ["lesson=2", {}, chart, { "10.1 s": "after 10.1 s to" }],
+  ["lesson=5", { nodes: 200 }, answer, { "grows slowly": "after 11.1 s" }],
   ["lesson=3", {}, answer, { "41 times a day": "41 times a day" }],
   ["lesson=3", { timeout: 5.5 }, answer, { "1.8 times": "1.8 times a day" }],
   ["lesson=4&stage=2", {}, answer, { "9.85 of 10 s": "9.85 s" }],
@@ -41,7 +45,7 @@ for (const [hash, sliders, place, numbers] of [
   ["lesson=6", { "packet loss": 2 }, answer, { "64 times an hour": "64 times an hour" }],
   ["lesson=7", { timeout: 12 }, answer, { "near 12 s": "923,000 requests" }],
 ] as const) {
-  test(`${hash} says what the engine says with ${JSON.stringify(sliders)}`, async ({ page }) => {
+  test(`${hash} says ${Object.keys(numbers).join(" and ")}, as the engine does`, async ({ page }) => {
     await open(page, `#/learn?${hash}`);
     await expect(page.locator(".explanation")).toHaveCount(0);
     await page.getByRole("button", { name: /^Skip/ }).click();
@@ -54,7 +58,7 @@ for (const [hash, sliders, place, numbers] of [
 }
 
 test("a fault can be added, survives a reload, and can be undone", async ({ page }) => {
-  await open(page, "#/learn?lesson=3");
+  await open(page, "#/learn?lesson=3&guess=skip");
   await expect(score(page)).not.toContainText("Detection");
   await page.getByLabel("Node", { exact: true }).selectOption("n3");
   await page.getByRole("button", { name: "Crash" }).click();
@@ -73,7 +77,7 @@ test("the advice of Why? removes that false positive", async ({ page }) => {
   await page.getByRole("button", { name: "Why was n1 declared dead?" }).click();
   await expect(page.locator(".why")).toContainText("because n1 was paused");
   await page.getByRole("button", { name: /^Try detector.timeout/ }).click();
-  await expect(score(page)).toContainText("2 false positives");
+  await expect(score(page)).toContainText(", 2 false positives");
 });
 
 test("fencing ends the conflicting writes", async ({ page }) => {
@@ -85,7 +89,7 @@ test("fencing ends the conflicting writes", async ({ page }) => {
 
 test("a slider can be dragged with the mouse", async ({ page }, { annotations }) => {
   await open(page, "#/learn?guess=skip");
-  await expect(score(page)).toContainText("3 false positives");
+  await expect(score(page)).toContainText(", 3 false positives");
   const slider = page.getByRole("slider", { name: "timeout", exact: true });
   await slider.dragTo(page.getByLabel("timeout, as a number"));
   await expect(score(page)).toContainText("no false positives");
@@ -119,4 +123,28 @@ test("each link of the lecture shows a result", async ({ page }) => {
     await expect(page.locator(".start, .score.fresh, .fresh .answer").first(), link).toBeVisible();
     await expect(page.getByRole("alert"), link).toHaveCount(0);
   }
+});
+
+test("the exercise of the lecture can be solved with the sliders", async ({ page }) => {
+  await open(page, "#/explore?scenario=interval-timeout&tab=replay");
+  await slide(page, "timeout", 5);
+  await expect(answer(page)).toContainText("4.5 s on average");
+  await expect(page).toHaveURL(/set=detector.timeout=5s/);
+  await expect(page.getByRole("alert")).toHaveCount(0);
+});
+
+test("a link to another moment moves the clock", async ({ page }) => {
+  await open(page, "#/learn?lesson=3&t=12");
+  await expect(page.locator(".time")).toHaveText("12.0 s");
+  await open(page, "#/learn?lesson=3&t=90");
+  await expect(page.locator(".time")).toHaveText("90.0 s");
+});
+
+test("a number can be typed while the time runs", async ({ page }) => {
+  await open(page, "#/learn?lesson=3&guess=skip");
+  await page.getByRole("button", { name: "Play" }).click();
+  const field = page.getByLabel("timeout, as a number");
+  await field.selectText();
+  await field.pressSequentially("7.5\n", { delay: 100 });
+  await expect(page).toHaveURL(/detector.timeout=7.5s/);
 });

@@ -98,9 +98,9 @@ async function checkReport(page: Page, file: string, name: string, isReal: boole
     await page.emulateMedia(view);
     await open(page, "", file);
     expect(await page.evaluate(wrongCharts), name).toEqual([]);
-    const chart = page.locator("figure.chart").first();
-    if (isReal && (await chart.isVisible()))
-      await expect.soft(chart, view.name).toBeInViewport({ ratio: 1, timeout: 1000 });
+    // The chart that gives the answer, or the table where there is none.
+    const main = page.locator("main > :is(figure, .table)").first();
+    if (isReal) await expect.soft(main, view.name).toBeInViewport({ ratio: 1, timeout: 1000 });
     await screenshot(page, `report-${name}-${view.name}`);
     await showTooltips(page);
     expect(await page.evaluate(injectedElements), name).toEqual([]);

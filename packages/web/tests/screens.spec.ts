@@ -15,7 +15,7 @@ const SCREENS = [
   ["lesson-4-fencing", "#/learn?lesson=4&stage=3", ".controls > *"],
   ["tune", "#/tune?detect=40&false-positives=1&per=quarter", ".answer"],
   ["explore", "#/explore", ".lanes"],
-  ["explore-report", "#/explore?tab=report", ".answer"],
+  ["explore-report", "#/explore?tab=report", ".tabs ~ .result .row"],
   ["explore-sweep", "#/explore?tab=sweep", ".answer"],
 ] as [string, string, string][];
 

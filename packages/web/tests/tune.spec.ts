@@ -3,13 +3,13 @@
 import { readFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { expect } from "@playwright/test";
-import { answer, open, PROJECT, score, test } from "./support";
+import { answer, open, PROJECT, score, shell, test } from "./support";
 
 test("a system is reviewed first, then goals give lines to copy, which can be watched", async ({ page, context }) => {
   await context.grantPermissions(["clipboard-read", "clipboard-write"]);
   await open(page, "#/tune");
   await expect(answer(page)).toContainText("A dead machine is detected within 45 s");
-  await expect(page.locator(".chart")).toContainText("other timeouts");
+  await expect(page.locator(".chart")).toContainText("other values of session.timeout.ms");
   await page.getByLabel("Detect a crash within").fill("40");
   await expect(answer(page)).toContainText("Use session.timeout.ms=38000");
   await page.getByRole("button", { name: "Copy as Markdown" }).click();
@@ -43,4 +43,13 @@ test("a gzipped log is used, and stays out of the link", async ({ page }) => {
   await page.getByLabel("GC logs").setInputFiles({ name: "mine.gz", mimeType: "application/gzip", buffer });
   await expect(page.locator(".result .fresh")).toContainText("mine.gz");
   expect(page.url()).not.toContain("mine");
+});
+
+test("the visitor's settings are the start of the search, also in its command", async ({ page }) => {
+  await open(page, "#/tune?detect=40&nodes=50");
+  await page.getByText("My current settings").click();
+  await page.getByLabel("session.timeout.ms").fill("60000");
+  await expect(page.getByRole("row", { name: /^session.timeout.ms/ })).toHaveText(/38000.*60000/);
+  const command = await page.locator(".fresh .code pre").last().textContent();
+  await expect(answer(page)).toHaveText(JSON.parse(shell(`${command} --format json`)).answer);
 });

@@ -243,10 +243,13 @@ fn score(Summary { estimates, .. }: &Summary) -> String {
     let count = |metric, noun: &str| {
         Some(estimates.total(metric)).filter(|n| *n > 0.0).map(|n| counted(n.round(), noun))
     };
-    let time = |metric| estimates.value(metric).filter(|seconds| *seconds > 0.0).map(short_duration);
+    let time = |metric| estimates.value(metric).filter(|seconds| seconds.is_normal()).map(short_duration);
     let average = if estimates.total(Metric::Detected) > 1.0 { " on average" } else { "" };
+    let (detection, by_all) = (time(Metric::DetectedMean), time(Metric::DetectionAllMean));
+    let by_all = by_all.filter(|by_all| Some(by_all) != detection.as_ref());
     let parts = [
-        time(Metric::DetectedMean).map(|time| format!("detection after {time}{average}")),
+        detection.map(|time| format!("detection after {time}{average}")),
+        by_all.map(|time| format!("by all observers after {time}")),
         count(Metric::Undetected, "crash").map(|crashes| format!("{crashes} not detected")),
         count(Metric::FalsePositives, "false positive").or(Some("no false positives".to_owned())),
         time(Metric::SplitBrain).map(|time| format!("split brain for {time}")),

@@ -24,6 +24,8 @@ fn the_page_starts_with_the_scenario_and_its_changes() {
     let folder = scratch("play-links");
     let own = "name='\"><script>'\ncluster.nodes=3\ntopology.kind='swim'";
     fs::write(folder.join("own.toml"), own).expect("the folder can be written");
+    let ping = "64 bytes from 192.0.2.1: icmp_seq=1 ttl=57 time=12.4 ms";
+    fs::write(folder.join("ping.log"), ping).expect("the folder can be written");
     for (arguments, link) in [
         ("", "\">"),
         ("first", "#/explore?scenario=first\">"),
@@ -32,6 +34,7 @@ fn the_page_starts_with_the_scenario_and_its_changes() {
             "#/explore?scenario=first&amp;set=detector.misses%3D2&amp;seed=7\">",
         ),
         ("haproxy --in busy --nodes 4", "#/explore?scenario=haproxy&amp;in=busy&amp;nodes=4\">"),
+        ("first --ping ping.log", "#/explore?scenario=first&amp;in=measured&amp;file=measured&amp;content="),
         ("own.toml", "#/explore?text=name%3D%27%22%3E%3Cscript%3E%27%0A"),
     ] {
         let page = play(&folder, PAGE, &format!("{arguments} --out -")).stdout;
@@ -57,6 +60,7 @@ fn errors_say_what_to_do() {
         ("", "", "this hbsim has no playground: run packages/web/build"),
         (PAGE, "--nodes 5", "name one: hbsim play first"),
         (PAGE, "first --set detector.misses=many", "--set detector.misses=many"),
+        (PAGE, "first --seed 1000000000000000", "at most 15 digits"),
         (PAGE, "--out mine.html", "was not written by hbsim"),
     ] {
         let output = play(&folder, page, arguments);

@@ -89,21 +89,23 @@ export function useMeasured(logs: Logs | null): Asked<Conditions> {
   return useCall(quick, logs && { measure: logs }, JSON.parse);
 }
 
-/** The answers to several requests, as they arrive. A request that fails has none. */
-export function useAnswers<Data>(engine: Engine, requests: Request[]): (Answer<Data> | undefined)[] {
+/** The answers to several requests, as they arrive. That of a request that fails is `null`. */
+export function useAnswers<Data>(engine: Engine, requests: Request[]): (Answer<Data> | null | undefined)[] {
   const calls = requests.map((request) => JSON.stringify({ answer: request }));
-  const [answers, setAnswers] = useState<Record<string, Answer<Data>>>({});
+  const [answers, setAnswers] = useState<Record<string, Answer<Data> | null>>({});
   const all = JSON.stringify(calls);
   useEffect(() => {
     const calls: string[] = JSON.parse(all);
     let stops: (() => void)[] = [];
-    const keep = (call: string) => (json: string) =>
+    const keep = (call: string) => (json?: string) =>
       setAnswers((known) => {
         const wanted = Object.entries(known).filter(([other]) => calls.includes(other));
-        return { ...Object.fromEntries(wanted), [call]: readAnswer<Data>(json) };
+        return { ...Object.fromEntries(wanted), [call]: json ? readAnswer<Data>(json) : null };
       });
     const timer = setTimeout(() => {
-      stops = calls.map((call) => engine.start({ call, onResult: keep(call), onProgress() {}, onFailure() {} }));
+      stops = calls.map((call) =>
+        engine.start({ call, onResult: keep(call), onProgress() {}, onFailure: () => keep(call)() }),
+      );
     }, SETTLE_MS);
     return () => {
       clearTimeout(timer);

@@ -10,7 +10,7 @@ export interface Assignment {
   value: string;
 }
 
-export type Conditions = { built_in: string } | { measured: { text: string } };
+export type Conditions = { built_in: string } | { file: InputFile } | { measured: { text: string } };
 
 export interface ScenarioInput {
   name: string;
@@ -108,10 +108,10 @@ export interface Parameter {
 export interface Description {
   engine: number;
   about: string;
-  notice: string;
+  resolved: string;
   evidence: string;
   nodes: number;
-  is_sweep: boolean;
+  swept: string[];
   faults: number;
   time_s: number;
   numbers: Record<string, number>;
@@ -194,5 +194,4 @@ export interface Tuning {
   recommendation: Setting | null;
   best: Setting | null;
   slower: Setting | null;
-  excluded: Setting | null;
 }

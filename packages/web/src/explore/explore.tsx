@@ -1,17 +1,18 @@
 // Any scenario: the list and the editor on the left, and the results on the right.
 
-import { useState } from "preact/hooks";
 import { quick } from "../engine/engine";
 import { useAnswer, useAnswerWithFiles, useBuiltIn } from "../engine/hooks";
-import type { BuiltIn, Description, ScenarioInput } from "../engine/types";
-import { changedScenario, type Link, type LinkProps, writeLink } from "../link";
+import type { Description, ScenarioInput } from "../engine/types";
+import { changedScenario, type Link, type LinkProps, withoutKeys } from "../link";
 import { Code, DownloadButton } from "../parts/buttons";
 import { Headline } from "../parts/report";
 import { Failures, Result, usePermission } from "../parts/status";
+import { isAddedFault } from "../picture/faults";
 import { Picture } from "../picture/picture";
 import { startFiles } from "../start";
 import { Editor } from "./editor";
 import { slidersFor } from "./keys";
+import { List } from "./list";
 import { Sweep } from "./sweep";
 
 const FIRST_SCENARIO = "lossy-network";
@@ -23,69 +24,52 @@ export function Explore({ link, change }: LinkProps) {
   const builtIn = useBuiltIn(name);
   const files = [...(builtIn.fresh?.files ?? []), ...startFiles];
   const written = link.text === null ? builtIn.fresh : { name: EDITED_NAME, text: link.text, files, set: [] };
-  const scenario = written && changedScenario(written, link, link.set);
-  const described = useAnswer<Description>(quick, scenario && { describe: { scenario } });
   const original = useAnswer<Description>(quick, written && { describe: { scenario: written } });
-  const text = written?.text ?? builtIn.latest?.text ?? "";
+  const changed = written && changedScenario(written, link, link.set);
+  const file = startFiles.find(({ name }) => name === link.in);
+  const scenario = changed && file ? { ...changed, conditions: { file } } : changed;
+  // The sliders of the replay can set keys that the text sweeps.
+  const whole = scenario && !original.isBusy && withoutKeys(scenario, original.fresh?.data.swept ?? []);
+  const described = useAnswer<Description>(quick, whole ? { describe: { scenario: whole } } : null);
+  const text = written?.text ?? builtIn.latest?.text ?? (builtIn.failure ? "" : undefined);
+  const hasChanges =
+    Boolean(link.set.length || link.in || link.nodes || link.seed) && !original.latest?.data.swept.length;
+  // An added fault has a position among those of the text, and could replace a new one.
+  const edit = (text: string) => change({ text, t: "", window: "", set: link.set.filter((one) => !isAddedFault(one)) });
   return (
     <div class="columns explore">
       <div>
-        <List current={link.text === null ? name : ""} embed={link.embed} />
-        <Editor
-          name={written?.name ?? ""}
-          text={text}
-          failure={described.failure}
-          onChange={(text) => change({ text, window: "" })}
-        />
+        <List link={link} current={link.text === null ? name : ""} />
+        {text !== undefined && (
+          <Editor name={written?.name ?? ""} text={text} failure={described.failure} onChange={edit} />
+        )}
         <div class="row">
           <DownloadButton name={EDITED_NAME} label="Download TOML" text={text} />
+          {hasChanges && (
+            <DownloadButton
+              name="changed.toml"
+              label="… with the changes below"
+              text={described.fresh?.data.resolved}
+            />
+          )}
         </div>
         <Changes link={link} change={change} />
       </div>
       <div>
         <h1>{described.latest?.report.title ?? name}</h1>
         <Failures of={[builtIn, described]} />
-        {scenario && described.latest && original.latest && (
+        {scenario && described.latest && (
           <Results
             key={name}
             {...{ scenario, link, change }}
             description={described.latest.data}
-            original={original.latest.data}
+            original={(original.latest ?? described.latest).data}
             isValid={Boolean(described.fresh)}
             hasFailed={Boolean(described.failure)}
           />
         )}
       </div>
     </div>
-  );
-}
-
-function List({ current, embed }: { current: string; embed: string }) {
-  const [search, setSearch] = useState("");
-  const all = useAnswer<BuiltIn[]>(quick, "list_built_in").fresh?.data ?? [];
-  const words = search.toLowerCase().split(" ");
-  const found = all.filter(({ name, kind, about }) =>
-    words.every((word) => `${name} ${kind} ${about}`.toLowerCase().includes(word)),
-  );
-  return (
-    <nav class="scenarios" aria-label="Scenarios">
-      <input
-        type="search"
-        aria-label="Search the scenarios"
-        placeholder={`Search ${all.length || "the"} scenarios`}
-        onInput={(event) => setSearch(event.currentTarget.value)}
-      />
-      <ul>
-        {found.map(({ name, about }) => (
-          <li key={name}>
-            <a href={writeLink({ screen: "explore", scenario: name, embed })} aria-current={name === current && "page"}>
-              <b>{name}</b> {about}
-            </a>
-          </li>
-        ))}
-        {all.length > 0 && found.length === 0 && <li class="note">No scenario has these words.</li>}
-      </ul>
-    </nav>
   );
 }
 
@@ -122,10 +106,9 @@ interface ResultsProps extends LinkProps {
 }
 
 function Results({ scenario, description, original, isValid, hasFailed, link, change }: ResultsProps) {
-  const tab = link.tab in TABS ? link.tab : description.is_sweep ? "sweep" : "replay";
-  const single = description.is_sweep
-    ? { ...scenario, set: [{ key: "sweep", value: "{}" }, ...scenario.set] }
-    : scenario;
+  const isSweep = description.swept.length > 0;
+  const tab = Object.hasOwn(TABS, link.tab) ? link.tab : isSweep ? "sweep" : "replay";
+  const single = isSweep ? { ...scenario, set: [{ key: "sweep", value: "{}" }, ...scenario.set] } : scenario;
   const described = useAnswer<Description>(
     quick,
     isValid && tab !== "sweep" ? { describe: { scenario: single } } : null,
@@ -136,7 +119,7 @@ function Results({ scenario, description, original, isValid, hasFailed, link, ch
     <div hidden={hasFailed}>
       <p class="note">{description.about}</p>
       {question}
-      {tab !== "sweep" && <Result asked={run}>{({ report }) => <Headline report={report} />}</Result>}
+      {tab === "replay" && <Result asked={run}>{({ report }) => <Headline report={report} />}</Result>}
       <nav class="tabs" aria-label="Views">
         {Object.entries(TABS).map(([name, label]) => (
           <button type="button" aria-current={name === tab && "page"} onClick={() => change({ tab: name })}>
@@ -146,15 +129,19 @@ function Results({ scenario, description, original, isValid, hasFailed, link, ch
       </nav>
       {tab === "replay" && <Picture scenario={single} controls={slidersFor(original)} link={link} change={change} />}
       {tab === "sweep" && <Sweep {...{ scenario, description, link, change }} />}
-      {tab === "report" && run.fresh && (
-        <>
-          <div class="row">
-            <DownloadButton name="report.html" label="Download the report" text={run.fresh.html} />
-            <DownloadButton name="summary.csv" label="Download CSV" text={run.fresh.csv} />
-          </div>
-          <iframe title="Report" sandbox="allow-scripts" srcdoc={run.fresh.html ?? ""} />
-          <Code text={run.fresh.report.command} />
-        </>
+      {tab === "report" && (
+        <Result asked={run}>
+          {({ report, html, csv }) => (
+            <>
+              <div class="row">
+                <DownloadButton name="report.html" label="Download the report" text={html} />
+                <DownloadButton name="summary.csv" label="Download CSV" text={csv} />
+              </div>
+              <iframe title="Report" sandbox="allow-scripts" srcdoc={html ?? ""} />
+              <Code text={report.command} />
+            </>
+          )}
+        </Result>
       )}
     </div>
   );

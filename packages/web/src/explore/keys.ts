@@ -39,10 +39,10 @@ export function slidersFor(description: Description): Slider[] {
   return [...timing, { label: "packet loss", key: "network.loss", min: 0, max: 30, step: 0.5, unit: "%" }];
 }
 
-/** Intervals up to the present one, and timeouts from the present one on. */
+/** Intervals around the present one, and timeouts from the present one on. */
 export function suggestedSweep(description: Description): string[] {
   return timingKeys(description).map(({ key, value, step, unit }, index) => {
-    const values = (index ? [1, 1.5, 2, 4] : [0.25, 0.5, 1]).map((factor) =>
+    const values = (index ? [1, 1.5, 2, 4] : [0.5, 1, 1.5]).map((factor) =>
       round(Math.ceil(round((factor * value) / step)) * step),
     );
     return `${key}=${[...new Set(values)].map((value) => value + unit).join(",")}`;

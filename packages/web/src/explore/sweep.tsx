@@ -3,7 +3,7 @@
 import { quick } from "../engine/engine";
 import { useAnswer, useAnswerWithFiles } from "../engine/hooks";
 import type { Description, ScenarioInput } from "../engine/types";
-import { assignment, type LinkProps } from "../link";
+import { assignment, type LinkProps, withoutKeys } from "../link";
 import { Code, DownloadButton } from "../parts/buttons";
 import { Blocks, Headline } from "../parts/report";
 import { Failures, Result, usePermission } from "../parts/status";
@@ -15,18 +15,16 @@ interface Props extends LinkProps {
 }
 
 export function Sweep({ scenario, description, link, change }: Props) {
-  const suggested = description.is_sweep ? [] : suggestedSweep(description);
+  const suggested = description.swept.length ? [] : suggestedSweep(description);
   const lines = link.sweep.length ? link.sweep : suggested;
   const axes = lines.filter((line) => line.trim()).map(assignment);
-  // A key cannot be both set and swept.
-  const set = scenario.set.filter(({ key }) => axes.every((axis) => axis.key !== key));
-  const sweep = { scenario: { ...scenario, set }, axes };
+  const sweep = { scenario: withoutKeys(scenario, [...description.swept, ...axes.map(({ key }) => key)]), axes };
   const described = useAnswer<Description>(quick, { describe: sweep });
   const { isAllowed, question } = usePermission(described);
   const swept = useAnswerWithFiles(isAllowed ? { sweep } : null);
   return (
     <>
-      {description.is_sweep ? (
+      {description.swept.length ? (
         <p class="note">The table [sweep] at the end of the scenario says what is swept.</p>
       ) : (
         <label class="axes">

@@ -60,6 +60,7 @@ function StageView({ lesson, stage, number, ...props }: StageProps) {
   const change = (changes: Partial<Link>) => props.change({ set: link.set, ...changes });
   const builtIn = useBuiltIn(stage.scenario).fresh;
   const [score, setScore] = useState<Score>();
+  const [results, setResults] = useState("");
   if (!builtIn) return null;
 
   const single = builtIn.text.includes("\n[sweep]") ? ["sweep={}"] : [];
@@ -93,9 +94,10 @@ function StageView({ lesson, stage, number, ...props }: StageProps) {
           ))}
         </nav>
       )}
-      <ul class="tasks">
+      {/* A task could give the answer away. */}
+      <ul class="tasks" style={{ visibility: link.guess ? "visible" : "hidden" }}>
         {stage.tasks.map(({ text, doneBy }) => {
-          const isDone = doneBy.test(link.set.join("\n"));
+          const isDone = doneBy.test([...link.set, results].join("\n"));
           return (
             <li class={isDone ? "done" : ""}>
               <span role="img" aria-label={isDone ? "done" : "to do"} />
@@ -104,12 +106,20 @@ function StageView({ lesson, stage, number, ...props }: StageProps) {
           );
         })}
       </ul>
-      <Picture scenario={small} controls={stage.controls} view={stage.view} link={link} change={change} />
+      <Picture
+        scenario={small}
+        controls={stage.controls}
+        view={stage.view}
+        link={link}
+        change={change}
+        onResults={setResults}
+      />
       {link.guess && (
         <div class="explanation">
           <section>
             <h2>What it shows</h2>
             <p>{withAttachedUnits(lesson.explanation)}</p>
+            {link.seed && <p class="note">These numbers are for seed 1. Your seed gives slightly different ones.</p>}
             {!link.embed && (
               <a class="button primary" href={next ? linkTo(link, number + 1) : writeLink({ screen: "tune" })}>
                 {next ? `Next: ${next.title}` : "Tune a real system"}

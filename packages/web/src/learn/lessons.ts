@@ -5,7 +5,7 @@ import type { View } from "../picture/picture";
 
 export interface Task {
   text: string;
-  /** It ticks itself off when the settings, one per line, match this. */
+  /** It ticks itself off when the settings or the results of the run match this. */
   doneBy: RegExp;
 }
 
@@ -57,7 +57,7 @@ export const LESSONS: [Lesson, ...Lesson[]] = [
         small: [],
         controls: [timeout(1.5, 12, 0.5), seconds("interval", "topology.interval", 0.2, 2, 0.2), LOSS],
         view: { span: 60, scale: 12, start: 60 },
-        tasks: [{ text: "Drag the timeout until no living node is declared dead.", doneBy: /detector.timeout=1\d/ }],
+        tasks: [{ text: "Drag the timeout until no living node is declared dead.", doneBy: /no false positives/ }],
         chart: "your-point",
       },
     ],
@@ -84,7 +84,7 @@ export const LESSONS: [Lesson, ...Lesson[]] = [
         view: { span: 50, scale: 24, start: 50 },
         tasks: [
           {
-            text: "Drag the crash from one heartbeat to the next, and watch the detection time.",
+            text: "Move the slider “crash at” from one heartbeat to the next, and watch the detection time.",
             doneBy: /faults.0.at=(?!22s)/,
           },
         ],
@@ -156,14 +156,17 @@ export const LESSONS: [Lesson, ...Lesson[]] = [
         ],
         view: { span: 30, scale: 10, start: 80 },
         tasks: [
-          { text: "The primary n0 is cut off, but accepts writes. Switch on fencing.", doneBy: /^(?!.*actions=)/s },
+          {
+            text: "A standby replaces the database n0, which still accepts writes. Switch on fencing.",
+            doneBy: /^(?!.*actions=)/s,
+          },
         ],
       },
     ],
     explanation:
       "Each side sees the other fall silent, and both act. A longer timeout only delays that. " +
       "With a quorum, only the majority may decide. A leader that is cut off still leads: there are two for 9.85 of 10 s. " +
-      "An old primary accepts 2750 conflicting writes, unless fencing switches it off.",
+      "An old primary accepts 2750 conflicting writes, unless fencing switches it off. Then its clients get errors instead.",
   },
   {
     title: "Gossip",
@@ -231,7 +234,10 @@ export const LESSONS: [Lesson, ...Lesson[]] = [
         controls: [timeout(2, 60, 1)],
         view: { span: 90, scale: 30, start: 90 },
         tasks: [
-          { text: "Drag the timeout to the fewest failed requests per month.", doneBy: /detector.timeout=1[0-5]s/ },
+          {
+            text: "Drag the timeout to the fewest failed requests per month.",
+            doneBy: /detector.timeout=([89]|1\d|20)s/,
+          },
         ],
         chart: "failed-requests",
       },

@@ -1,5 +1,6 @@
 // Sliders and switches. Each of them is a `--set`.
 
+import { useLayoutEffect, useRef } from "preact/hooks";
 import { assignment, valueIn, withValue } from "../link";
 
 export interface Slider {
@@ -42,11 +43,16 @@ function SliderView({ slider, settings, numbers, onChange }: Props & { slider: S
   const onInput = ({ currentTarget: { valueAsNumber } }: { currentTarget: HTMLInputElement }) => {
     if (valueAsNumber >= 0) onChange(withValue(settings, key, round(valueAsNumber / factor) + suffix));
   };
+  // The picture is drawn many times a second. That must not replace what the visitor is typing.
+  const field = useRef<HTMLInputElement>(null);
+  useLayoutEffect(() => {
+    if (field.current) field.current.value = String(value);
+  }, [value]);
   return (
     <div class="slider">
       <span>{label}</span>
       <input type="range" aria-label={label} {...{ min, max, step, value, onInput }} />
-      <input type="number" aria-label={`${label}, as a number`} {...{ min, step, value }} onChange={onInput} />
+      <input type="number" ref={field} aria-label={`${label}, as a number`} {...{ min, step }} onChange={onInput} />
       <span>{unit}</span>
     </div>
   );

@@ -156,9 +156,13 @@ function Grid({ recording: { nodes, rumours }, time, selected }: Props) {
         );
       })}
       <text class="label" x={CENTRE} y={SIZE - 6}>
-        {subject
-          ? `■ ${countKnowing(subject, time)} of ${nodes.length} believe: ${subject.name} (×) is dead`
-          : `${nodes.length} nodes`}
+        {subject ? (
+          <>
+            × {subject.name} has crashed, <tspan class="knows">■</tspan> known to {countKnowing(subject, time)}
+          </>
+        ) : (
+          `${nodes.length} nodes`
+        )}
       </text>
     </>
   );

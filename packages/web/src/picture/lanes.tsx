@@ -11,7 +11,7 @@ import { countKnowing, nameOf, type Silence, silencesIn } from "./moment";
 const RAMP_TOP = 4;
 const BAND_HEIGHT = 11;
 const BELOW_BASE = 20;
-const LABEL_WIDTH = 84;
+const LABEL_WIDTH = 70;
 
 export interface LanesProps {
   recording: Recording;
@@ -92,7 +92,13 @@ function Heartbeats(props: LaneProps) {
   const ramp = ({ from, until }: Silence) =>
     `M${x(from)} ${base}L${x(Math.min(until, from + scale))} ${y(until - from)}H${x(until)}V${base}Z`;
   const line = ({ from, until, timeout }: Silence) => `${x(Math.max(from, shown.from))} ${y(timeout)}H${x(until)}`;
-  const silences = silencesIn(heartbeats, shown);
+  // A crashed observer waits for nothing.
+  const states = recording.nodes.find(({ name }) => name === observer)?.states ?? [];
+  const crashTimes = states.filter(({ condition }) => condition === "crashed").map(({ from }) => from);
+  const silences = silencesIn(heartbeats, shown).map((silence) => ({
+    ...silence,
+    until: Math.min(silence.until, ...crashTimes.filter((time) => time >= silence.from)),
+  }));
   const limited = silences.filter(({ timeout }) => timeout <= scale).reverse();
   const opinions = visible(node.opinions, props).filter((opinion) => opinion.observer === observer);
   const explained = silences.filter(
@@ -142,19 +148,18 @@ function Truth(props: LaneProps) {
     const { box, condition } = state;
     // A leader can have a fault at the same time, so its band is drawn above the others.
     const y = condition === "leader" ? RAMP_TOP : props.base + 6;
-    const isInside = box.width > LABEL_WIDTH;
-    const hasRoom = (other: typeof state) =>
+    const leavesRoom = (other: typeof state) =>
       other.from >= state.from || other.box.x + other.box.width < box.x - LABEL_WIDTH;
+    const isBefore = box.x > LABEL_WIDTH && states.every(leavesRoom);
     return (
       <>
         <rect {...box} y={y} height={BAND_HEIGHT} rx={2} fill={CONDITIONS[condition].fill()} />
-        {isInside && <rect class="plate" x={box.x + 6} y={y} width={LABEL_WIDTH - 12} height={BAND_HEIGHT} />}
-        {(isInside || (box.x > LABEL_WIDTH / 2 && states.every(hasRoom))) && (
+        {(isBefore || box.width > LABEL_WIDTH / 2) && (
           <text
             class="label"
-            x={isInside ? box.x + LABEL_WIDTH / 2 : box.x - 4}
+            x={isBefore ? box.x - 4 : box.x + box.width / 2}
             y={y + 10}
-            text-anchor={isInside ? "middle" : "end"}
+            text-anchor={isBefore ? "end" : "middle"}
           >
             {nameOf(state)}
           </text>

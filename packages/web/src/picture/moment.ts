@@ -35,18 +35,23 @@ export function beliefAt(node: Node, time: number, observer?: string): Belief {
   return held.length ? "suspected" : "alive";
 }
 
-/** The nodes whose view can be shown. */
+const crashes = (node: Node) => node.states.some((state) => state.condition === "crashed");
+
+/** The nodes whose view can be shown. Those that crash come last. */
 export function observersOf({ heartbeats, nodes }: Recording): string[] {
   const names = new Set(heartbeats.map((heartbeat) => heartbeat.observer));
-  return nodes.filter((node) => names.has(node.name)).map((node) => node.name);
+  const observers = nodes.filter((node) => names.has(node.name));
+  return observers.toSorted((one, other) => Number(crashes(one)) - Number(crashes(other))).map((node) => node.name);
 }
 
 /** The nodes that get a lane, in their order. If there are too many, those with faults come first. */
 export function laneNodes(recording: Recording, observer: string | undefined, count: number): Node[] {
   const watched = new Set(recording.heartbeats.filter((one) => one.observer === observer).map((one) => one.subject));
   const candidates = recording.nodes.filter((node) => node.is_close && (node.is_member || watched.has(node.name)));
-  const interest = (node: Node) =>
-    Number(node.states.some((state) => state.condition === "crashed")) + Number(node.states.length > 0);
+  const interest = (node: Node) => Number(crashes(node)) + Number(node.states.length > 0);
+  const eventful = candidates.filter((node) => node.states.length + node.opinions.length > 0);
+  // Without heartbeats, the lane of any other node is empty.
+  if (!observer && eventful.length > 0 && eventful.length <= count) return eventful;
   const chosen = candidates.toSorted((one, other) => interest(other) - interest(one)).slice(0, count);
   return candidates.filter((node) => chosen.includes(node));
 }

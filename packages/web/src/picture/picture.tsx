@@ -1,6 +1,6 @@
 // One run to watch and to change: the cluster, the lanes, the clock and the sliders.
 
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { quick } from "../engine/engine";
 import { useAnswer } from "../engine/hooks";
 import type { Answer, Description, Node, Recording, ScenarioInput, WrongOpinion } from "../engine/types";
@@ -13,7 +13,7 @@ import { Transport, useClock } from "./clock";
 import { Cluster } from "./cluster";
 import { FAULTS, faultSetting, isAddedFault } from "./faults";
 import { Lanes, LanesLegend } from "./lanes";
-import { beliefAt, countKnowing, laneNodes, observersOf } from "./moment";
+import { beliefAt, conditionsAt, countKnowing, laneNodes, observersOf } from "./moment";
 import { Why } from "./why";
 
 /** How a run is shown. All values are seconds. */
@@ -33,6 +33,8 @@ interface Props extends LinkProps {
   controls: Control[];
   /** By default, it follows from the run. */
   view?: View;
+  /** Receives the results of each run in words. */
+  onResults?(results: string): void;
 }
 
 export function Picture(props: Props) {
@@ -42,11 +44,22 @@ export function Picture(props: Props) {
   const { isAllowed, question } = usePermission(described);
   const window = link.window ? link.window.split(",").map(Number) : undefined;
   const replay = useAnswer<Recording>(quick, isAllowed ? { replay: { scenario, window } } : null);
+  // Another text can need another scale, so it gets a new player.
+  const playedText = useRef("");
+  if (replay.fresh) playedText.current = scenario.text;
+  const results = replay.fresh?.report.answer;
+  useEffect(() => (results === undefined ? undefined : props.onResults?.(results)), [results, props.onResults]);
   return (
     <>
       {question}
       {replay.latest && described.latest ? (
-        <Player {...props} replay={replay.latest} description={described.latest.data} isFresh={Boolean(replay.fresh)} />
+        <Player
+          key={playedText.current}
+          {...props}
+          replay={replay.latest}
+          description={described.latest.data}
+          isFresh={Boolean(replay.fresh)}
+        />
       ) : (
         <div class="placeholder" />
       )}
@@ -78,25 +91,35 @@ function Player(props: PlayerProps) {
   const [view] = useState(() => props.view ?? fittingView(recording));
   const clock = useClock(recording, link.t ? Number(link.t) : view.start, view.speed ?? view.span / 20);
   const observers = useMemo(() => observersOf(recording), [recording]);
-  const [selected, setSelected] = useState(recording.nodes.find((node) => node.is_close && node.is_member)?.name ?? "");
+  const [chosenNode, setSelected] = useState("");
+  const first = recording.nodes.find((node) => node.is_close && node.is_member)?.name ?? "";
+  const selected = recording.nodes.some(({ name }) => name === chosenNode) ? chosenNode : first;
   const [chosenObserver, setObserver] = useState("");
   const [showsTruth, setShowsTruth] = useState(true);
-  const [explained, setExplained] = useState<WrongOpinion>();
+  const [asked, setExplained] = useState<WrongOpinion>();
+  const explained = isFresh ? recording.wrong_opinions.find((opinion) => opinion === asked) : undefined;
   const isPhone = useMedia(PHONE);
   const observer = observers.includes(chosenObserver) ? chosenObserver : observers[0];
   const nodes = useMemo(() => laneNodes(recording, observer, isPhone ? 4 : 6), [recording, observer, isPhone]);
   const shown = { from: clock.time - view.span / (isPhone ? 2 : 1), until: clock.time };
 
-  const stoppedAt = clock.isPlaying ? link.t : String(Number(clock.time.toFixed(2)));
+  // The link has the moment at which the clock has stopped. Another link moves the clock.
+  const linkedTime = useRef(link.t);
   useEffect(() => {
-    if (stoppedAt !== link.t) change({ t: stoppedAt });
+    const stoppedAt = String(Number(clock.time.toFixed(2)));
+    if (!isFresh) return;
+    if (link.t !== linkedTime.current) {
+      linkedTime.current = link.t;
+      clock.stopAt(link.t ? Number(link.t) : view.start);
+    } else if (!clock.isPlaying && stoppedAt !== link.t) {
+      linkedTime.current = stoppedAt;
+      change({ t: stoppedAt });
+    }
   });
 
   /** The same part of the run stays in view. */
-  const changeSettings = (set: string[]) => {
-    setExplained(undefined);
+  const changeSettings = (set: string[]) =>
     change({ set, window: recording.is_whole_run ? "" : `${recording.from},${recording.until}` });
-  };
   const select = (name: string) => {
     setSelected(name);
     if (observers.includes(name)) setObserver(name);
@@ -122,6 +145,7 @@ function Player(props: PlayerProps) {
     };
     const belief = beliefAt(node, clock.time, observer);
     if (node.name === observer) return <span class="belief">itself</span>;
+    if (watcher && conditionsAt(watcher, clock.time).includes("crashed")) return <span class="belief">unknown</span>;
     return (
       <>
         <span class={`belief ${belief}`}>
@@ -136,7 +160,26 @@ function Player(props: PlayerProps) {
     );
   };
 
+  const faultButtons = (
+    <div class="row faults">
+      <select aria-label="Node" value={selected} onChange={(event) => select(event.currentTarget.value)}>
+        {recording.nodes.map(({ name }) => (
+          <option value={name}>{name}</option>
+        ))}
+      </select>
+      {Object.entries(FAULTS).map(([name, fault]) => (
+        <button type="button" disabled={!isFresh || clock.time >= clock.until} onClick={() => addFault(fault)}>
+          {name}
+        </button>
+      ))}
+      <button type="button" disabled={lastFault < 0} onClick={() => changeSettings(link.set.toSpliced(lastFault, 1))}>
+        Undo
+      </button>
+    </div>
+  );
+
   const watcher = recording.nodes.find((node) => node.name === observer);
+  const members = props.description.nodes;
   const who = watcher && !watcher.is_member && observers.length === 1 ? "the monitor" : observer;
   return (
     <div class={`picture ${showsTruth ? "" : "blind"}`} aria-busy={!isFresh}>
@@ -150,30 +193,20 @@ function Player(props: PlayerProps) {
             selected={selected}
             onSelect={select}
           />
-          <div class="row">
-            <select aria-label="Node" value={selected} onChange={(event) => select(event.currentTarget.value)}>
-              {recording.nodes.map(({ name }) => (
-                <option value={name}>{name}</option>
-              ))}
-            </select>
-            {Object.entries(FAULTS).map(([name, fault]) => (
-              <button type="button" disabled={!isFresh || clock.time >= clock.until} onClick={() => addFault(fault)}>
-                {name}
-              </button>
-            ))}
-            <button
-              type="button"
-              disabled={lastFault < 0}
-              onClick={() => changeSettings(link.set.toSpliced(lastFault, 1))}
-            >
-              Undo
-            </button>
-          </div>
+          {!isPhone && faultButtons}
         </section>
       )}
       <section class="seen">
         <div class="heading">
-          <h2>{who ? `What ${who} sees` : "What the nodes believe"}</h2>
+          <h2>
+            {who ? `What ${who} sees` : "What the nodes believe"}
+            {observer && nodes.length < members && (
+              <small>
+                {" "}
+                of {nodes.length} of the {members} nodes
+              </small>
+            )}
+          </h2>
           <LanesLegend observer={observer} showsTruth={showsTruth} showsTimeout />
         </div>
         <Lanes
@@ -196,6 +229,7 @@ function Player(props: PlayerProps) {
           numbers={props.description.numbers}
           onChange={changeSettings}
         />
+        {showsTruth && isPhone && faultButtons}
         {showsTruth && (
           <p class={`score ${isFresh ? "fresh" : "outdated"}`} role="status">
             <b>{recording.is_whole_run ? "This run:" : "The whole run, of which this is a part:"}</b>{" "}

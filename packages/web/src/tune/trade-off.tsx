@@ -17,7 +17,7 @@ interface Props {
   link: Link;
 }
 
-function point({ detection, false_positives: rate, timeout }: Setting, group: string, isMain: boolean) {
+function point({ detection, false_positives: rate }: Setting, group: string, label = group) {
   const range = ({ low, high }: Bounds) => (low !== null && high !== null ? [low, high] : null);
   return {
     x: detection.value,
@@ -25,7 +25,7 @@ function point({ detection, false_positives: rate, timeout }: Setting, group: st
     y_range: range(rate),
     is_bound: !rate.value,
     group,
-    label: isMain ? `${group}: ${timeout}` : timeout,
+    label,
     on_front: false,
   };
 }
@@ -33,30 +33,27 @@ function point({ detection, false_positives: rate, timeout }: Setting, group: st
 export function TradeOff({ tuning, scenario, description, link }: Props) {
   const timeout = description.parameters.find((parameter) => parameter.role === "timeout");
   const unit = tuning.current.false_positives.unit;
+  const values = timeout
+    ? FACTORS.map((factor) => Math.ceil((factor * timeout.value) / timeout.step) * timeout.step)
+    : [];
+  const settings = [...new Set(values)]
+    .filter((value) => value !== timeout?.value)
+    .map((value) => ({ key: timeout?.name ?? "", value: String(Number(value.toPrecision(6))) }));
+  // A goal that every setting meets only chooses the unit.
+  const false_positives = `< 1000000000/${unit.replace("per ", "")}`;
   const others = useAnswers<Tuning>(
     slow,
-    scenario && timeout
-      ? [...new Set(FACTORS.map((factor) => Math.ceil((factor * timeout.value) / timeout.step) * timeout.step))]
-          .filter((value) => value !== timeout.value)
-          .map((value) => ({
-            tune: {
-              scenario: { ...scenario, set: [...scenario.set, { key: timeout.name, value: String(value) }] },
-              // A goal that every setting meets only chooses the unit.
-              false_positives: `< 1000000000/${unit.replace("per ", "")}`,
-            },
-          }))
-      : [],
+    scenario ? settings.map((set) => ({ tune: { scenario: { ...scenario, set: [set] }, false_positives } })) : [],
   );
-  const named = {
-    now: tuning.current,
-    recommended: tuning.kept ? null : tuning.recommendation,
-    nearest: tuning.best,
-    slower: tuning.slower,
-  };
+  const named = { recommended: tuning.recommendation, nearest: tuning.best, slower: tuning.slower };
   const points = [
-    ...Object.entries(named).flatMap(([name, setting]) => (setting ? [point(setting, name, true)] : [])),
-    ...others.flatMap((other) => (other ? [point(other.data.current, "other timeouts", false)] : [])),
+    point(tuning.current, "now"),
+    ...Object.entries(named).flatMap(([name, setting]) => (setting?.set.length ? [point(setting, name)] : [])),
+    ...others.flatMap((other, index) =>
+      other ? [point(other.data.current, `other values of ${timeout?.name}`, settings[index]?.value)] : [],
+    ),
   ];
+  const isComplete = !others.includes(undefined);
   const [x, y] = [link.detect, link["false-positives"]].map((goal) => Number(goal) || undefined);
   const drawing = {
     kind: "points",
@@ -66,5 +63,6 @@ export function TradeOff({ tuning, scenario, description, link }: Props) {
     goal: x || y ? { x, y } : null,
   };
   const summary = "The table above has the numbers of the main points.";
-  return <ChartView chart={{ title: "What other timeouts would give", summary, drawing }} />;
+  const title = `What other timeouts would give${isComplete ? "" : " (still simulating …)"}`;
+  return points.length > 1 || !isComplete ? <ChartView chart={{ title, summary, drawing }} /> : null;
 }

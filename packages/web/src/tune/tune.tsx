@@ -4,7 +4,7 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { quick, slow } from "../engine/engine";
 import { useAnswer, useBuiltIn, useMeasured } from "../engine/hooks";
-import type { BuiltIn, Description, Goals, Logs, Tuning } from "../engine/types";
+import type { BuiltIn, Description, Goals, Logs, Report, Tuning } from "../engine/types";
 import { assignment, changedScenario, type Link, type LinkProps, valueIn, withValue, writeLink } from "../link";
 import { Code, CopyButton } from "../parts/buttons";
 import { Blocks, Headline } from "../parts/report";
@@ -15,11 +15,11 @@ import { TradeOff } from "./trade-off";
 
 const FIRST_SYSTEM = "kafka-consumer";
 const NETWORKS = {
-  rack: "one rack",
-  "": "a cloud zone",
-  busy: "busy cloud machines",
-  wan: "several regions",
-  quiet: "no faults, or only my logs",
+  rack: "rack: one rack",
+  "": "zone: a cloud zone",
+  busy: "busy: crowded machines",
+  wan: "wan: several regions",
+  quiet: "quiet: only my logs",
 };
 const PERIODS = ["day", "week", "month", "quarter", "year"];
 
@@ -32,19 +32,29 @@ function goalsOf(link: Link): Goals {
   };
 }
 
+/** The logs are in no link, so they wait here while another screen is open. */
+let keptLogs: Logs = { ping: [], gc: [] };
+
 export function Tune({ link, change }: LinkProps) {
   const system = link.scenario || FIRST_SYSTEM;
   const builtIn = useBuiltIn(system);
-  const [logs, setLogs] = useState<Logs>({ ping: [], gc: [] });
+  const [logs, setLogs] = useState(keptLogs);
+  keptLogs = logs;
   const hasLogs = logs.ping.length + logs.gc.length > 0;
   const measured = useMeasured(hasLogs ? { ...logs, base: link.in ? { built_in: link.in } : undefined } : null);
 
-  const changed = builtIn.fresh && changedScenario(builtIn.fresh, link, link.set);
-  const scenario = changed && hasLogs ? measured.fresh && { ...changed, conditions: measured.fresh } : changed;
   const defaults = useAnswer<Description>(quick, builtIn.fresh && { describe: { scenario: builtIn.fresh } });
-  const described = useAnswer<Description>(quick, scenario && { describe: { scenario } });
+  const entered = builtIn.fresh && changedScenario(builtIn.fresh, { ...link, in: "" }, link.set);
+  const described = useAnswer<Description>(quick, entered && { describe: { scenario: entered } });
   const { isAllowed, question } = usePermission(described);
-  const tuned = useAnswer<Tuning>(slow, scenario && isAllowed ? { tune: { scenario, ...goalsOf(link) } } : null);
+
+  // A search keeps the values of --set. The visitor's settings are only its start, so they become part of the text.
+  const text = link.set.length > 0 && described.fresh?.data.resolved;
+  const start = entered && text ? { ...entered, name: "standard input", text, set: [], nodes: null } : entered;
+  const network = link.in || (text ? "zone" : "");
+  const conditions = hasLogs ? measured.fresh : network ? { built_in: network } : null;
+  const scenario = start && isAllowed && conditions !== undefined ? { ...start, conditions } : undefined;
+  const tuned = useAnswer<Tuning>(slow, scenario && { tune: { scenario, ...goalsOf(link) } });
 
   return (
     <div class="columns tune">
@@ -60,7 +70,7 @@ export function Tune({ link, change }: LinkProps) {
           {({ report, data }) => (
             <>
               <Headline report={report} />
-              <NearestGoals {...{ link, change }} tuning={data} />
+              <NearestGoals change={change} tuning={data} />
               <Blocks blocks={report.overview} />
               {described.latest && (
                 <TradeOff
@@ -75,9 +85,16 @@ export function Tune({ link, change }: LinkProps) {
                 <a class="button" href={linkToWatch(link, system, data)}>
                   Watch it
                 </a>
-                <CopyButton label="Copy as Markdown" text={markdown(report)} />
+                <CopyButton
+                  label="Copy as Markdown"
+                  text={markdown({ ...report, command: wholeCommand(link, system, report) })}
+                />
               </div>
-              <Code text={report.command} />
+              <p class="note">
+                The replay has the crashes of the preset. Some systems notice those sooner than a dead machine.
+                {hasLogs && " It does not use your logs."}
+              </p>
+              <Code text={wholeCommand(link, system, report)} />
             </>
           )}
         </Result>
@@ -86,13 +103,21 @@ export function Tune({ link, change }: LinkProps) {
   );
 }
 
-function linkToWatch({ nodes, set, ...link }: Link, scenario: string, { recommendation }: Tuning): string {
+/** With settings of the visitor, `hbsim tune` reads the changed scenario from `hbsim show`. */
+function wholeCommand({ set, nodes }: Link, system: string, { command }: Report): string {
+  const options = set.map((setting) => `--set '${setting.replaceAll("'", "'\\''")}'`).join(" ");
+  return options ? `hbsim show ${system} ${options}${nodes && ` --nodes ${nodes}`} --resolved | ${command}` : command;
+}
+
+function linkToWatch({ nodes, seed, embed, set, ...link }: Link, scenario: string, { recommendation }: Tuning): string {
   return writeLink({
     screen: "explore",
     scenario,
     nodes,
+    seed,
+    embed,
     in: link.in || "zone",
-    set: [...set, ...(recommendation?.set ?? [])],
+    set: (recommendation?.set ?? []).map(assignment).reduce((all, { key, value }) => withValue(all, key, value), set),
   });
 }
 
@@ -155,7 +180,6 @@ function Fields({ link, change, system, defaults }: LinkProps & { system: string
       {Boolean(defaults?.parameters.length) && (
         <details open={link.set.length > 0 || undefined}>
           <summary>My current settings</summary>
-          <p class="note">The search keeps the values that you enter, like --set.</p>
           {defaults?.parameters.map(({ name, text }) => (
             <Field key={name} label={name}>
               <input
@@ -176,7 +200,7 @@ function Fields({ link, change, system, defaults }: LinkProps & { system: string
 const goalAbove = (value: number) => String(Number((value * 1.12).toPrecision(2)));
 
 /** If no setting meets the goals: buttons for the nearest goals that one does meet. */
-function NearestGoals({ tuning: { best, slower, excluded }, link, change }: LinkProps & { tuning: Tuning }) {
+function NearestGoals({ tuning: { best, slower }, change }: Pick<LinkProps, "change"> & { tuning: Tuning }) {
   const detect = (slower ?? (best?.misses.includes("detection") ? best : null))?.detection.high;
   const rate = best?.misses.join() === "false_positives" && best.false_positives.high;
   const options: [string, Partial<Link>][] = [];
@@ -187,11 +211,9 @@ function NearestGoals({ tuning: { best, slower, excluded }, link, change }: Link
       { "false-positives": goalAbove(rate) },
     ]);
   }
-  const entered = link.set.filter((own) => valueIn(excluded?.set ?? [], assignment(own).key) !== undefined);
-  if (entered.length)
-    options.push(["Let the search change my settings", { set: link.set.filter((own) => !entered.includes(own)) }]);
   return (
     <div class="row">
+      {options.length > 0 && <span>The nearest goals, with a margin:</span>}
       {options.map(([label, changes]) => (
         <button type="button" onClick={() => change(changes)}>
           {label}
