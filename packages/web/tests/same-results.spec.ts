@@ -62,7 +62,7 @@ for (const [system, goals, options] of [
 }
 
 test("the CSV of a sweep is that of its command", async ({ page }) => {
-  await open(page, "#/explore?scenario=lossy-network&nodes=20&set=replications=4");
+  await open(page, "#/explore?scenario=lossy-network&nodes=100&set=replications=4");
   await page.getByRole("button", { name: "Sweep" }).click();
   const download = page.waitForEvent("download");
   await page.getByRole("button", { name: "Download the CSV of the sweep" }).click();

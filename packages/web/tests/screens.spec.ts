@@ -16,7 +16,7 @@ const SCREENS = [
   ["tune", "#/tune?detect=40&false-positives=1&per=quarter", ".answer"],
   ["explore", "#/explore", ".lanes"],
   ["explore-report", "#/explore?tab=report", ".tabs ~ .result .row"],
-  ["explore-sweep", "#/explore?tab=sweep", ".answer"],
+  ["explore-sweep", "#/explore?tab=sweep&set=replications=10", ".answer"],
 ] as [string, string, string][];
 
 for (const [name, hash, essential] of SCREENS) {

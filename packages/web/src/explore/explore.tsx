@@ -58,12 +58,12 @@ export function Explore({ link, change }: LinkProps) {
       <div>
         <h1>{described.latest?.report.title ?? name}</h1>
         <Failures of={[builtIn, described]} />
-        {scenario && described.latest && (
+        {written && scenario && described.latest && (
           <Results
             key={name}
             {...{ scenario, link, change }}
             description={described.latest.data}
-            original={(original.latest ?? described.latest).data}
+            written={written}
             isValid={Boolean(described.fresh)}
             hasFailed={Boolean(described.failure)}
           />
@@ -99,16 +99,19 @@ function Changes({ link, change }: LinkProps) {
 interface ResultsProps extends LinkProps {
   scenario: ScenarioInput;
   description: Description;
-  /** The description without the changes of the link. The ends of the sliders follow from it. */
-  original: Description;
+  /** The scenario without the changes of the link. The ends of the sliders follow from it. */
+  written: ScenarioInput;
   isValid: boolean;
   hasFailed: boolean;
 }
 
-function Results({ scenario, description, original, isValid, hasFailed, link, change }: ResultsProps) {
+function Results({ scenario, description, written, isValid, hasFailed, link, change }: ResultsProps) {
   const isSweep = description.swept.length > 0;
   const tab = Object.hasOwn(TABS, link.tab) ? link.tab : isSweep ? "sweep" : "replay";
-  const single = isSweep ? { ...scenario, set: [{ key: "sweep", value: "{}" }, ...scenario.set] } : scenario;
+  const withoutSweep = (input: ScenarioInput) =>
+    isSweep ? { ...input, set: [{ key: "sweep", value: "{}" }, ...input.set] } : input;
+  const single = withoutSweep(scenario);
+  const original = useAnswer<Description>(quick, { describe: { scenario: withoutSweep(written) } });
   const described = useAnswer<Description>(
     quick,
     isValid && tab !== "sweep" ? { describe: { scenario: single } } : null,
@@ -127,7 +130,14 @@ function Results({ scenario, description, original, isValid, hasFailed, link, ch
           </button>
         ))}
       </nav>
-      {tab === "replay" && <Picture scenario={single} controls={slidersFor(original)} link={link} change={change} />}
+      {tab === "replay" && (
+        <Picture
+          scenario={single}
+          controls={slidersFor(original.latest?.data ?? description)}
+          link={link}
+          change={change}
+        />
+      )}
       {tab === "sweep" && <Sweep {...{ scenario, description, link, change }} />}
       {tab === "report" && (
         <Result asked={run}>

@@ -42,7 +42,7 @@ export function slidersFor(description: Description): Slider[] {
 /** Intervals around the present one, and timeouts from the present one on. */
 export function suggestedSweep(description: Description): string[] {
   return timingKeys(description).map(({ key, value, step, unit }, index) => {
-    const values = (index ? [1, 1.5, 2, 4] : [0.5, 1, 1.5]).map((factor) =>
+    const values = (index ? [1, 1.5, 2] : [0.5, 1, 2]).map((factor) =>
       round(Math.ceil(round((factor * value) / step)) * step),
     );
     return `${key}=${[...new Set(values)].map((value) => value + unit).join(",")}`;
