@@ -12,8 +12,15 @@ const RECIPES: [(&str, &str); 2] =
     [("CONTRIBUTING.md", "Adding a topology"), ("docs/architecture.md", "How to add something")];
 
 /// What a build needs of the project.
-const SOURCES: [&str; 6] =
-    ["Cargo.toml", "Cargo.lock", "src", "scenarios", "examples/own_detector.rs", "tests/suite/main.rs"];
+const SOURCES: [&str; 7] = [
+    "Cargo.toml",
+    "Cargo.lock",
+    "build.rs",
+    "src",
+    "scenarios",
+    "examples/own_detector.rs",
+    "tests/suite/main.rs",
+];
 
 /// Follows the recipes: `rust` goes into the file named last before it, as a new file or as a line of the list there.
 /// Returns the commands.
@@ -85,5 +92,5 @@ fn the_recipes_work_to_the_letter() {
 
     // A new topology needs no formula for its false positives.
     let ring = ["topology={kind='ring'}", "detector={kind='timeout',timeout='3500ms'}"];
-    Experiment::new(&target.join("debug/hbsim"), &ring).assert_agreement();
+    Experiment::new(&target.join("debug/recipes"), &ring).assert_agreement();
 }
