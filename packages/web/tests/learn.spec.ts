@@ -148,3 +148,17 @@ test("a number can be typed while the time runs", async ({ page }) => {
   await field.pressSequentially("7.5\n", { delay: 100 });
   await expect(page).toHaveURL(/detector.timeout=7.5s/);
 });
+
+test("embed=1 hides the navigation", async ({ page }) => {
+  await open(page, "#/learn?lesson=2&embed=1");
+  await expect(score(page)).toBeVisible();
+  await expect(page.getByRole("navigation")).toHaveCount(0);
+});
+
+test("without the truth, only the lanes remain", async ({ page }) => {
+  await open(page, "#/learn?guess=skip");
+  await expect(page.locator(".lanes")).toContainText("crashed");
+  await page.getByLabel("Show the truth").uncheck();
+  await expect(page.locator(".lanes")).not.toContainText("crashed");
+  await expect(page.locator(".cluster, .score")).toHaveCount(0);
+});

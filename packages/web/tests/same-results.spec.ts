@@ -84,3 +84,17 @@ test("hbsim play starts with a file of the user, and with the log that it names"
 test("the page has at most 3.5 MB", () => {
   expect(statSync(PLAYGROUND).size).toBeLessThanOrEqual(3_500_000);
 });
+
+test("a link can say what to sweep", async ({ page }) => {
+  await open(page, "#/explore?scenario=game&tab=sweep&sweep=detector.timeout=2s,9s");
+  await expect(page.locator(".code pre")).toHaveText("hbsim sweep game --sweep detector.timeout=2s,9s");
+});
+
+test("the download with the changes gives the digest of the replay", async ({ page }) => {
+  await open(page, "#/explore?scenario=game&set=detector.timeout=4s&seed=7");
+  await expect(score(page)).toBeVisible();
+  const download = page.waitForEvent("download");
+  await page.getByRole("button", { name: "with the changes below" }).click();
+  const output = shell(`hbsim run - < '${await (await download).path()}'`);
+  expect(output).toContain(`digest ${await page.locator(".digest").textContent()}`);
+});

@@ -18,12 +18,14 @@ use crate::units::numbers::{counted, short_duration};
 use crate::units::range::TimeRange;
 use crate::units::time::Time;
 
-/// Up to this number of nodes, all are followed closely.
-const MAX_CLOSE: u32 = 13;
+/// Up to this number of nodes, all are recorded in detail.
+const MAX_DETAILED: u32 = 13;
 /// Up to this number of nodes, the faults of all are listed.
 const MAX_LISTED: u32 = 1024;
 /// A run up to this length is shown as a whole.
 const MAX_WHOLE_S: f64 = 300.0;
+/// With short intervals, that length is less.
+const MAX_WHOLE_INTERVALS: f64 = 2000.0;
 const MAX_EVENTS: usize = 100_000;
 
 /// A run, and the part of it that is shown.
@@ -31,7 +33,7 @@ pub(crate) struct Replay<'a> {
     scenario: &'a Scenario,
     record: RunRecord,
     /// The nodes whose messages are recorded, and the opinions about them.
-    close: Vec<NodeId>,
+    detailed: Vec<NodeId>,
     window: TimeRange<Time>,
 }
 
@@ -57,7 +59,8 @@ struct Recording {
 struct Node {
     name: String,
     is_member: bool,
-    is_close: bool,
+    /// Whether its messages and the opinions about it are recorded.
+    is_detailed: bool,
     states: Vec<ConditionPeriod>,
     opinions: Vec<OpinionPeriod>,
 }
@@ -99,25 +102,25 @@ struct WrongOpinion {
 impl<'a> Replay<'a> {
     /// Chooses the nodes, and the time unless it is given.
     pub(crate) fn new(scenario: &'a Scenario, record: RunRecord, window: Option<TimeRange>) -> Replay<'a> {
-        let close = match scenario.cluster().nodes() {
-            all @ ..=MAX_CLOSE => (0..all).map(NodeId).collect(),
+        let detailed = match scenario.cluster().nodes() {
+            all @ ..=MAX_DETAILED => (0..all).map(NodeId).collect(),
             _ => shown_nodes::choose(scenario, record.number, &record.outcome),
         };
         let TimeRange { from, until } = window.unwrap_or_else(|| around_first_incident(scenario, &record));
         let [from, until] = [from, until].map(|seconds| Time::from_nanos((seconds * 1e9).round() as u64));
-        Replay { scenario, record, close, window: TimeRange { from, until } }
+        Replay { scenario, record, detailed, window: TimeRange { from, until } }
     }
 
-    /// Selects all faults and roles, the opinions about the close nodes, and the messages among them.
+    /// Selects all faults and roles, the opinions about the detailed nodes, and the messages among them.
     pub(crate) fn event_filter(&self) -> EventFilter {
-        let close = self.close.clone();
+        let detailed = self.detailed.clone();
         let selects = move |event: &Event| match event {
             Event::Message { step, .. } if fate(*step).is_none() => false,
             Event::Message { .. } | Event::DeadlineSet { .. } => {
-                event.nodes().all(|(_, node)| close.contains(&node))
+                event.nodes().all(|(_, node)| detailed.contains(&node))
             }
             Event::ActionDelayed(_) | Event::HeartbeatReceived { .. } => false,
-            _ => event.subject().is_none_or(|subject| close.contains(&subject)),
+            _ => event.subject().is_none_or(|subject| detailed.contains(&subject)),
         };
         let TimeRange { from, until } = self.window;
         EventFilter { from, until, max_events: MAX_EVENTS, selects: Arc::new(selects) }
@@ -131,7 +134,7 @@ impl<'a> Replay<'a> {
         let window = TimeRange { from: self.window.from, until };
         let listed: BTreeSet<NodeId> = match scenario.cluster().nodes() {
             all @ ..=MAX_LISTED => (0..all).map(NodeId).collect(),
-            _ => self.close.iter().copied().collect(),
+            _ => self.detailed.iter().copied().collect(),
         };
         let histories = NodeHistories::of(scenario, log, &listed, window);
         let (run, nodes) = (self.record.number, Vec::from_iter(listed));
@@ -140,7 +143,7 @@ impl<'a> Replay<'a> {
         let node = |node: &NodeId| Node {
             name: scenario.node_name(*node),
             is_member: scenario.cluster().is_member(*node),
-            is_close: self.close.contains(node),
+            is_detailed: self.detailed.contains(node),
             states: timeline.states(*node, seconds),
             opinions: timeline.opinions(*node, seconds).collect(),
         };
@@ -160,13 +163,13 @@ impl<'a> Replay<'a> {
             wrong_opinions: self.wrong_opinions(window),
         };
         log.events.iter().for_each(|event| recording.add(event, scenario));
-        Report { title: scenario.name.clone(), answer: score(&summary), ..Report::default() }
+        Report { title: scenario.name.clone(), answer: results_text(&summary), ..Report::default() }
             .with_object(&recording)
     }
 
     fn wrong_opinions(&self, window: TimeRange<Time>) -> Vec<WrongOpinion> {
         let all = self.record.outcome.wrong_opinions.iter().zip(1..);
-        all.filter(|(wrong, _)| self.close.contains(&wrong.pair.subject))
+        all.filter(|(wrong, _)| self.detailed.contains(&wrong.pair.subject))
             .filter(|(wrong, _)| (window.from..window.until).contains(&wrong.start))
             .map(|(wrong, number)| WrongOpinion {
                 number,
@@ -223,10 +226,10 @@ fn fate(step: MessageStep) -> Option<Fate> {
     }
 }
 
-/// A short run as a whole. Otherwise, the time around the first crash, or else the first wrong opinion or election.
+/// A short run as a whole. Otherwise, the time around the first crash, or else the first wrong opinion.
 fn around_first_incident(scenario: &Scenario, RunRecord { outcome, .. }: &RunRecord) -> TimeRange {
     let (duration, interval) = (scenario.duration.seconds(), scenario.heartbeat_timing().interval.seconds());
-    if duration <= MAX_WHOLE_S.min(2000.0 * interval) {
+    if duration <= MAX_WHOLE_S.min(MAX_WHOLE_INTERVALS * interval) {
         return TimeRange { from: 0.0, until: duration };
     }
     let crash = outcome.crashes.first().map(|crash| (crash.at, crash.declared.unwrap_or(crash.at)));
@@ -239,7 +242,7 @@ fn around_first_incident(scenario: &Scenario, RunRecord { outcome, .. }: &RunRec
 }
 
 /// The results of one run: `Detection after 1.9 s, 3 false positives.`
-fn score(Summary { estimates, .. }: &Summary) -> String {
+fn results_text(Summary { estimates, .. }: &Summary) -> String {
     let count = |metric, noun: &str| {
         Some(estimates.total(metric)).filter(|n| *n > 0.0).map(|n| counted(n.round(), noun))
     };

@@ -79,8 +79,6 @@ export interface Report {
   footer: string[];
   command: string;
   warnings: string[];
-  remarks: { text: string }[];
-  missed_goal: boolean;
 }
 
 /** A report, and the content of `--format json`. */
@@ -139,7 +137,7 @@ export interface Opinion extends Period {
 export interface Node {
   name: string;
   is_member: boolean;
-  is_close: boolean;
+  is_detailed: boolean;
   states: State[];
   opinions: Opinion[];
 }
@@ -180,8 +178,6 @@ export interface Bounds {
 }
 
 export interface Setting {
-  interval: string;
-  timeout: string;
   set: string[];
   detection: Bounds;
   false_positives: Bounds;
@@ -189,7 +185,6 @@ export interface Setting {
 }
 
 export interface Tuning {
-  kept: boolean;
   current: Setting;
   recommendation: Setting | null;
   best: Setting | null;

@@ -55,7 +55,7 @@ interface StageProps extends LinkProps {
 }
 
 function StageView({ lesson, stage, number, ...props }: StageProps) {
-  // A link has no settings at first. Later, it is told from one whose settings were all removed by its time.
+  // A new link gets the starting settings. A link with a time is not new: the visitor has removed its settings.
   const link = { ...props.link, set: props.link.set.length || props.link.t ? props.link.set : (stage.start ?? []) };
   const change = (changes: Partial<Link>) => props.change({ set: link.set, ...changes });
   const builtIn = useBuiltIn(stage.scenario).fresh;

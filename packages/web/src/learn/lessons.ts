@@ -34,11 +34,19 @@ export interface Lesson {
 }
 
 const seconds = (label: string, key: string, min: number, max: number, step: number): Slider => ({
-  ...{ label, key, min, max, step },
+  label,
+  key,
+  min,
+  max,
+  step,
   unit: "s",
 });
 const count = (label: string, key: string, min: number, max: number, step = 1): Slider => ({
-  ...{ label, key, min, max, step },
+  label,
+  key,
+  min,
+  max,
+  step,
   unit: "",
 });
 const timeout = (min: number, max: number, step: number) => seconds("timeout", "detector.timeout", min, max, step);
@@ -122,7 +130,7 @@ export const LESSONS: [Lesson, ...Lesson[]] = [
   {
     title: "Partition",
     question: "The network splits five nodes into three and two. Who is declared dead?",
-    guess: { options: ["The two", "Nobody, if the timeout is generous", "Each side, by the other"], right: 2 },
+    guess: { options: ["The two", "Nobody", "Each side, by the other"], right: 2 },
     stages: [
       {
         name: "Split brain",
@@ -164,7 +172,7 @@ export const LESSONS: [Lesson, ...Lesson[]] = [
       },
     ],
     explanation:
-      "Each side sees the other fall silent, and both act. A longer timeout only delays that. " +
+      "Each side sees the other fall silent, and both act. Only a timeout longer than the partition prevents that. " +
       "With a quorum, only the majority may decide. A leader that is cut off still leads: there are two for 9.85 of 10 s. " +
       "An old primary accepts 2750 conflicting writes, unless fencing switches it off. Then its clients get errors instead.",
   },
@@ -227,7 +235,9 @@ export const LESSONS: [Lesson, ...Lesson[]] = [
       {
         scenario: "failed-requests",
         small: [
-          ...[...SIX_NODES, "duration=3m", 'faults.0={kind="crash",nodes="n2",at="25s",for="10m"}'],
+          ...SIX_NODES,
+          "duration=3m",
+          'faults.0={kind="crash",nodes="n2",at="25s",for="10m"}',
           'faults.1={kind="pause",nodes="each",mtbf="1m",for={kind="log-normal",median="2s",p99="10s"}}',
         ],
         start: ["detector.timeout=2s"],

@@ -27,7 +27,7 @@ export function Cluster(props: Props) {
     const name = (target as Element).closest("[data-node]")?.getAttribute("data-node");
     if (name) props.onSelect(name);
   };
-  const isRing = props.recording.nodes.length <= MAX_IN_RING && props.recording.nodes.every((node) => node.is_close);
+  const isRing = props.recording.nodes.length <= MAX_IN_RING && props.recording.nodes.every((node) => node.is_detailed);
   return (
     <svg class="cluster" viewBox={`0 0 ${SIZE} ${SIZE}`} role="img" aria-label={describe(props)} onPointerDown={select}>
       {isRing ? <Ring {...props} /> : <Grid {...props} />}
@@ -119,7 +119,7 @@ function Grid({ recording: { nodes, rumours }, time, selected }: Props) {
   const crashTime = (node: Node) =>
     node.states.findLast((state) => state.condition === "crashed" && state.from <= time)?.from ?? -1;
   const [subject] = nodes
-    .filter((node) => node.is_close && crashTime(node) >= 0)
+    .filter((node) => node.is_detailed && crashTime(node) >= 0)
     .sort((one, other) => crashTime(other) - crashTime(one));
   const told = rumours.filter((rumour) => rumour.subject === subject?.name && rumour.at <= time);
   const size = Math.min(9, step * 0.32);

@@ -5,7 +5,7 @@ import { beliefAt, countKnowing, silencesIn } from "./moment";
 const node: Node = {
   name: "n2",
   is_member: true,
-  is_close: true,
+  is_detailed: true,
   states: [],
   opinions: [
     { observer: "n0", from: 10, until: 60, dead: false, wrong: false },

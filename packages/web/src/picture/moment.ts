@@ -47,7 +47,7 @@ export function observersOf({ heartbeats, nodes }: Recording): string[] {
 /** The nodes that get a lane, in their order. If there are too many, those with faults come first. */
 export function laneNodes(recording: Recording, observer: string | undefined, count: number): Node[] {
   const watched = new Set(recording.heartbeats.filter((one) => one.observer === observer).map((one) => one.subject));
-  const candidates = recording.nodes.filter((node) => node.is_close && (node.is_member || watched.has(node.name)));
+  const candidates = recording.nodes.filter((node) => node.is_detailed && (node.is_member || watched.has(node.name)));
   const interest = (node: Node) => Number(crashes(node)) + Number(node.states.length > 0);
   const eventful = candidates.filter((node) => node.states.length + node.opinions.length > 0);
   // Without heartbeats, the lane of any other node is empty.

@@ -92,7 +92,7 @@ function Player(props: PlayerProps) {
   const clock = useClock(recording, link.t ? Number(link.t) : view.start, view.speed ?? view.span / 20);
   const observers = useMemo(() => observersOf(recording), [recording]);
   const [chosenNode, setSelected] = useState("");
-  const first = recording.nodes.find((node) => node.is_close && node.is_member)?.name ?? "";
+  const first = recording.nodes.find((node) => node.is_detailed && node.is_member)?.name ?? "";
   const selected = recording.nodes.some(({ name }) => name === chosenNode) ? chosenNode : first;
   const [chosenObserver, setObserver] = useState("");
   const [showsTruth, setShowsTruth] = useState(true);
