@@ -77,7 +77,6 @@ pub(crate) fn delete(path: &Path) {
 /// A file that appears when it is complete.
 pub(crate) struct OutputFile {
     partial: Partial,
-    file: File,
     signature: String,
 }
 
@@ -101,20 +100,21 @@ impl OutputFile {
         if !parent_folder(path).is_dir() {
             return refuse("the folder does not exist", "create it, or use another one");
         }
-        let created = Partial::create(path, |partial| File::create_new(partial));
-        let (partial, file) = created.map_err(|error| file_error("write", path, &error))?;
-        Ok(OutputFile { partial, file, signature: signature.to_owned() })
+        let created = Partial::create(path, |partial| File::create_new(partial).map(Some));
+        let partial = created.map_err(|error| file_error("write", path, &error))?;
+        Ok(OutputFile { partial, signature: signature.to_owned() })
     }
 
     /// Writes the whole text and puts the file in its place.
-    pub(crate) fn write(mut self, text: &str) -> io::Result<()> {
-        let Partial { target, shown, .. } = &self.partial;
+    pub(crate) fn write(self, text: &str) -> io::Result<()> {
+        let Partial { path, target, shown, handle } = &self.partial;
         if target.exists() && !starts_with(target, &self.signature)? {
             return Err(refusal("", shown, "another program has written it meanwhile", "use another name"));
         }
-        let written = self.file.write_all(text.as_bytes()).and_then(|()| self.file.sync_all());
-        let moved = written.and_then(|()| fs::rename(&self.partial.path, &self.partial.target));
-        moved.map_err(|error| file_error("write", &self.partial.shown, &error))
+        let mut file = handle.as_ref().expect("only folders have no handle");
+        let written = file.write_all(text.as_bytes()).and_then(|()| file.sync_all());
+        let moved = written.and_then(|()| fs::rename(path, target));
+        moved.map_err(|error| file_error("write", shown, &error))
     }
 }
 
@@ -145,7 +145,8 @@ impl ResultsFolder {
         if target.file_name().is_none() {
             return Err(refusal("results to ", target, "it has no name", "use the name of a new folder"));
         }
-        let (partial, ()) = Partial::create(target, |partial| fs::create_dir(partial)).map_err(failed)?;
+        let create = |partial: &Path| fs::create_dir(partial).map(|()| File::open(partial).ok());
+        let partial = Partial::create(target, create).map_err(failed)?;
         if partial.target.exists() {
             let folder = partial.target.canonicalize().map_err(failed)?;
             let is_read =
@@ -301,16 +302,17 @@ struct Partial {
     target: PathBuf,
     /// The target as the user wrote it.
     shown: PathBuf,
-    /// Shows other processes that this one is still running. Empty where files cannot be locked.
-    _lock: Option<File>,
+    /// Its lock shows other processes that this one is still running. Windows lets no other handle write to a locked file,
+    /// and has no handle for a folder.
+    handle: Option<File>,
 }
 
 /// Processes in different containers may have the same id and write to the same target. At most this many can.
 const MAX_SAME_PROCESS_ID: u32 = 1_000;
 
 impl Partial {
-    /// Creates a file or folder with `create` in the nearest existing folder above the target.
-    fn create<T>(shown: &Path, create: impl Fn(&Path) -> io::Result<T>) -> io::Result<(Partial, T)> {
+    /// Creates and opens a file or folder with `create` in the nearest existing folder above the target.
+    fn create(shown: &Path, create: impl Fn(&Path) -> io::Result<Option<File>>) -> io::Result<Partial> {
         let behind_link = shown.is_symlink().then(|| shown.canonicalize().ok()).flatten();
         let target = behind_link.unwrap_or_else(|| shown.to_path_buf());
         let name = target.file_name().unwrap_or_default().to_string_lossy().into_owned();
@@ -322,7 +324,7 @@ impl Partial {
             let process = std::process::id();
             let number = if attempt == 0 { process.to_string() } else { format!("{process}-{attempt}") };
             let path = folder.join(format!(".{name}.{number}.{PARTIAL}"));
-            let created = match create(&path) {
+            let handle = match create(&path) {
                 Err(error)
                     if error.kind() == io::ErrorKind::AlreadyExists && attempt < MAX_SAME_PROCESS_ID =>
                 {
@@ -331,11 +333,11 @@ impl Partial {
                 }
                 created => created?,
             };
-            let lock = File::open(&path).ok().filter(|file| file.lock().is_ok());
+            // Not every file system has locks.
+            let _ = handle.as_ref().map(File::lock);
             // Another process may have deleted it before it was locked.
             if path.exists() {
-                let shown = shown.to_path_buf();
-                return Ok((Partial { path, target, shown, _lock: lock }, created));
+                return Ok(Partial { path, target, shown: shown.to_path_buf(), handle });
             }
         }
     }
