@@ -1,4 +1,4 @@
-//! Growth: the processor time of `large.toml` against the number of nodes, for every topology.
+//! Growth: the processor time of `large.toml` against the number of nodes, for the topologies of large clusters.
 
 use std::path::Path;
 use std::process::Command;

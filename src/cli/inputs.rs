@@ -44,7 +44,7 @@ pub(super) struct Overrides {
     /// The seed [default: the scenario's, or 1]
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
-    /// The number of independent runs [default: the scenario's, or 1]
+    /// The number of independent runs, instead of the scenario's
     #[arg(long, value_name = "N")]
     replications: Option<u32>,
 }

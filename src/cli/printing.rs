@@ -28,9 +28,9 @@ impl Status {
 pub(super) enum OutputFormat {
     /// A readable report
     Table,
-    /// A JSON array with one object for each scenario
+    /// JSON, for other programs
     Json,
-    /// CSV with one row for each scenario
+    /// CSV with one row for each scenario or setting
     Csv,
 }
 

@@ -12,9 +12,12 @@ use crate::sweep::split_axes;
 use crate::tuning::{DetectionGoal, FalsePositivesGoal, MessagesGoal};
 use crate::units::time::Span;
 
+// The answer of `tune` always has all details and columns.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Without goals, the current settings are reviewed. Without --in, they are judged in a cloud zone."
+    after_help = "Without goals, the current settings are reviewed. Without --in, they are judged in a cloud zone.",
+    mut_arg("all", |all| all.hide(true)),
+    mut_arg("all_columns", |all_columns| all_columns.hide(true))
 )]
 pub(super) struct TuneArguments {
     #[command(flatten)]

@@ -1,6 +1,7 @@
 //! What predictions and reports need to know about a detector, and which of its settings to change.
 
 use super::{DynDetector, SilenceBeforeSuspicion, SteadyHeartbeats};
+use crate::units::numbers::exact_seconds;
 use crate::units::time::Span;
 
 /// How to make a detector wait longer, or detect crashes sooner, and what can be predicted about it.
@@ -106,12 +107,7 @@ pub(crate) fn rounded_up(span: Span) -> Span {
 
 /// Formats a duration as one number of seconds, so that it needs no quotes in a shell.
 pub(crate) fn in_one_unit(span: Span) -> String {
-    let nanos = span.nanos();
-    let whole = nanos / 1_000_000_000;
-    match nanos % 1_000_000_000 {
-        0 => format!("{whole}s"),
-        rest => format!("{whole}.{}s", format!("{rest:09}").trim_end_matches('0')),
-    }
+    format!("{}s", exact_seconds(span))
 }
 
 #[cfg(test)]

@@ -108,7 +108,9 @@ impl Journal {
         };
         if let Some(other) = other {
             let text = format!("cannot resume {}, because it {other}", shown(path));
-            return Err(Error::invalid(text));
+            return Err(
+                Error::invalid(text).with_help("use another folder, or delete the file to start again")
+            );
         }
         handle.set_len(journal.end).map_err(failed)?;
         journal.is_writer = true;

@@ -1,4 +1,4 @@
-//! The one formula for false positives that are too rare even for fault sampling. Times are in seconds.
+//! A formula for false positives that are too rare even for fault sampling. Times are in seconds.
 //!
 //! After a heartbeat has arrived on a link, some more packets are sent before the deadline. The probability of a
 //! silence is the product of the probabilities that each is lost or late. It is averaged over jitter, over the wait for

@@ -22,7 +22,6 @@ impl<I: Copy + Debug> Recorder<I> {
     }
 
     /// A payload that a received message can refer to.
-    #[allow(dead_code, reason = "not every topology sends payloads")]
     pub(super) fn payload_id(&mut self, items: &[I]) -> PayloadId {
         self.payloads.push(items.to_vec());
         PayloadId((self.payloads.len() - 1) as u32)

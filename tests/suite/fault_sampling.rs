@@ -13,7 +13,7 @@ const MONTH_S: f64 = 30.0 * 86_400.0;
 const TIMEOUT: &str = "detector={kind='timeout',timeout='3500ms'}";
 
 /// Changes to the scenario `swim` for each topology, and for the ways in which observers decide together.
-const CLUSTERS: [(&str, &[&str]); 11] = [
+const CLUSTERS: [(&str, &[&str]); 12] = [
     ("centralized", &["topology={kind='centralized'}", TIMEOUT]),
     ("three monitors", &["topology={kind='centralized',monitors=3,quorum=2}", TIMEOUT]),
     ("pull over TCP", &["topology={kind='pull'}", "detector={kind='misses'}", "network.transport=tcp"]),
@@ -25,6 +25,7 @@ const CLUSTERS: [(&str, &[&str]); 11] = [
     ("swim", &["topology={kind='swim',gossip_to_dead='1h'}"]),
     ("hierarchical", &["topology={kind='hierarchical'}", TIMEOUT, "cluster={regions={a=4,b=4}}"]),
     ("three globals", &["topology={kind='hierarchical',globals=3}", TIMEOUT, "cluster={regions={a=4,b=4}}"]),
+    ("lease", &["topology={kind='lease',renew_deadline='2s'}", TIMEOUT, "cluster={nodes=3}"]),
     (
         "leader",
         &[

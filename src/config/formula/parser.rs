@@ -1,4 +1,4 @@
-//! Parses conditions.
+//! Parses formulas.
 //!
 //! Operator precedence, from highest to lowest: `* /`, `+ -`, comparisons, `not`, `and`, `or`.
 

@@ -1,4 +1,4 @@
-//! Splits a condition into tokens.
+//! Splits a formula into tokens.
 
 use std::ops::Range;
 

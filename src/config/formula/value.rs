@@ -1,4 +1,4 @@
-//! The values in a condition: numbers, durations, texts and booleans.
+//! The values in a formula: numbers, durations, texts and booleans.
 
 use crate::config::ValueKind;
 use crate::error::printable;

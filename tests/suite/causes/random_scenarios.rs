@@ -1,5 +1,5 @@
-//! Random scenarios with many overlapping faults, under every topology. Each message is counted once, and the counts by
-//! cause sum to the totals.
+//! Random scenarios with many overlapping faults, under all topologies except `lease`. Each message is counted once,
+//! and the counts by cause sum to the totals.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 

@@ -1,5 +1,5 @@
 //! Losses in bursts (Gilbert-Elliott model). How often several messages in a row are lost is tested in
-//! `src/network/`.
+//! `src/engine/network/burst_loss.rs`.
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::Constant;

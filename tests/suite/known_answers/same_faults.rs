@@ -6,7 +6,7 @@ use hbsim::internals::{NodeId, RunRecord};
 
 use super::experiment::{crash, read, s, simulate};
 
-/// Every topology, with a detector that it supports.
+/// The topologies except `lease`, each with a detector that it supports.
 const DESIGNS: [(&str, &str); 12] = [
     ("kind = 'centralized'", TIMEOUT),
     ("kind = 'centralized', monitors = 3, quorum = 2, phase = 'aligned'", TICKS),

@@ -81,7 +81,11 @@ fn the_journal_of_another_experiment_is_rejected_with_the_difference() {
         let before = fs::read(&path).expect("the journal");
         let output = folder.hbsim(&format!("{RESUME} {options}"));
         assert_eq!(output.code, Some(2), "{options}: {}", output.stderr);
-        assert_eq!(output.stderr, format!("error: cannot resume out.journal, because it {difference}\n"));
+        let help = "  = use another folder, or delete the file to start again";
+        assert_eq!(
+            output.stderr,
+            format!("error: cannot resume out.journal, because it {difference}\n{help}\n")
+        );
         assert!(fs::read(&path).expect("the journal") == before, "the journal is not changed");
     };
     for (options, difference) in [
