@@ -5,6 +5,7 @@ mod check;
 mod compare;
 mod experiment;
 mod explain;
+mod help;
 mod incident;
 mod inputs;
 mod list;
@@ -19,6 +20,7 @@ mod report;
 mod run;
 mod schema;
 mod session;
+mod shard;
 mod show;
 mod signals;
 mod sweep;
@@ -35,7 +37,7 @@ use clap::{Arg, CommandFactory, FromArgMatches, Parser, Subcommand};
 use crate::error::{Error, ErrorKind};
 use printing::{Status, print_to_stderr};
 
-/// A deterministic simulator of failure detection: how fast does a cluster notice that a node has crashed, and how often is it wrong?
+/// Simulates heartbeats: how fast does your cluster notice a dead node, and how often is it wrong?
 #[derive(Debug, Parser)]
 #[command(name = "hbsim", version, after_help = EXIT_CODES)]
 struct Cli {
@@ -52,35 +54,36 @@ enum Command {
     Run(Box<run::RunArguments>),
     /// Simulate a scenario with many combinations of settings
     Sweep(Box<sweep::SweepArguments>),
-    /// Review an interval and a timeout, and recommend others if they miss your goals
+    /// Review your timeouts, and recommend others if they miss a goal
     Tune(Box<tune::TuneArguments>),
-    /// Open the playground in a browser: lessons, a calculator for timeouts, and an editor
-    Play(Box<play::PlayArguments>),
-    /// Turn ping and garbage collection logs into conditions for --in
-    Measure(measure::MeasureArguments),
-    /// Combine the parts of a sweep that was split with --shard
-    Merge(merge::MergeArguments),
-    /// Simulate several scenarios and compare each with the first; [[expect]] goals are ignored
+    /// Simulate several scenarios and compare each with the first
+    #[command(after_help = "Goals in [[expect]] are ignored.")]
     Compare(compare::CompareArguments),
-    /// Create an HTML report from results: charts and tables in a single file that works offline
-    Report(report::ReportArguments),
-    /// Explain one wrong opinion, or how one crash was detected, event by event
-    Why(why::WhyArguments),
-    /// Explain a real false positive with the logs of the node
-    Incident(incident::IncidentArguments),
-    /// Write all events of one run, or a part of it: as JSON lines or for Perfetto
-    Trace(Box<trace::TraceArguments>),
-    /// Show what theory predicts for a scenario, with formulas; with --run, compare it with the simulation
-    Explain(explain::ExplainArguments),
-    /// Check a scenario for errors and estimate its cost, without simulating it
-    Check(check::CheckArguments),
-    /// Print a scenario
-    Show(show::ShowArguments),
-    /// List the built-in scenarios, and what theory predicts for real systems
+    /// Open the playground: lessons, a calculator and an editor
+    Play(Box<play::PlayArguments>),
+    /// List the built-in scenarios and real systems
     List(list::ListArguments),
     /// Write a commented scenario to start from
     New(new::NewArguments),
-    /// Print a JSON schema of scenario files, for completion and help in editors
+    /// Print a scenario
+    Show(show::ShowArguments),
+    /// Find errors in a scenario, and estimate its cost
+    Check(check::CheckArguments),
+    /// Turn ping and garbage collection logs into conditions for --in
+    Measure(measure::MeasureArguments),
+    /// Explain one wrong opinion or one detection, event by event
+    Why(why::WhyArguments),
+    /// Show what theory predicts for a scenario, with formulas
+    Explain(explain::ExplainArguments),
+    /// Explain a real false positive with the logs of the node
+    Incident(incident::IncidentArguments),
+    /// Write the events of one run, as JSON lines or for Perfetto
+    Trace(Box<trace::TraceArguments>),
+    /// Turn results into one HTML file with charts and tables
+    Report(report::ReportArguments),
+    /// Combine the parts of a sweep that was split with --shard
+    Merge(merge::MergeArguments),
+    /// Print a JSON schema of scenario files, for editors
     Schema(schema::SchemaArguments),
     /// Print completions for a shell
     Completions {
@@ -89,6 +92,9 @@ enum Command {
     },
     /// Print the manual page
     Man,
+    /// Simulate a part of the sweep on standard input
+    #[command(hide = true)]
+    Shard(Box<shard::ShardArguments>),
 }
 
 /// Runs the command in the arguments and returns its exit code.
@@ -107,7 +113,8 @@ pub fn main() -> ExitCode {
 
 /// `--gc gc.log*` takes all words that follow. If the scenario is missing then, each such option takes one file.
 fn parse_arguments() -> Cli {
-    Cli::try_parse().unwrap_or_else(|error| {
+    let parse = |program: clap::Command| Cli::from_arg_matches(&program.try_get_matches()?);
+    parse(help::with_grouped_commands(Cli::command())).unwrap_or_else(|error| {
         if error.kind() != clap::error::ErrorKind::MissingRequiredArgument {
             error.exit();
         }
@@ -115,8 +122,8 @@ fn parse_arguments() -> Cli {
             "ping" | "gc" => option.num_args(1),
             _ => option,
         };
-        let matches = Cli::command().mut_subcommands(|command| command.mut_args(one_file)).try_get_matches();
-        matches.and_then(|matches| Cli::from_arg_matches(&matches)).unwrap_or_else(|_| error.exit())
+        parse(Cli::command().mut_subcommands(|command| command.mut_args(one_file)))
+            .unwrap_or_else(|_| error.exit())
     })
 }
 
@@ -128,6 +135,7 @@ fn run_command(command: &Command) -> Result<Status, Error> {
         Command::Play(arguments) => play::play(arguments),
         Command::Measure(arguments) => measure::measure(arguments),
         Command::Merge(arguments) => merge::merge(arguments),
+        Command::Shard(arguments) => shard::shard(arguments),
         Command::Compare(arguments) => compare::compare(arguments),
         Command::Report(arguments) => report::report(arguments),
         Command::Explain(arguments) => explain::explain(arguments),

@@ -108,9 +108,15 @@ impl Report {
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let more =
-            if self.command.is_empty() { "" } else { "More with --all, charts with --report FILE.html.\n" };
-        write!(f, "{}{more}", self.to_text(false))
+        let text = self.to_text(false);
+        // The details may not have been computed. If they were, they may consist of charts that only HTML shows.
+        let has_all_text = !self.details.is_empty() && self.to_text(true) == text;
+        let more = match (self.command.is_empty(), has_all_text) {
+            (true, _) => "",
+            (false, true) => "Charts with --report FILE.html.\n",
+            (false, false) => "More with --all, charts with --report FILE.html.\n",
+        };
+        write!(f, "{text}{more}")
     }
 }
 

@@ -15,9 +15,10 @@ pub(super) fn man(mut all: Command) -> Result<Status, Error> {
     let mut text = Vec::new();
     all.build();
     // One page for the program, then one for each command.
-    let commands = all.get_subcommands().filter(|command| command.get_name() != "help").cloned();
-    for page in std::iter::once(all.clone()).chain(commands.collect::<Vec<_>>()) {
-        clap_mangen::Man::new(page).render(&mut text)?;
+    let commands =
+        all.get_subcommands().filter(|command| command.get_name() != "help" && !command.is_hide_set());
+    for page in std::iter::once(&all).chain(commands) {
+        clap_mangen::Man::new(page.clone()).render(&mut text)?;
     }
     print(String::from_utf8_lossy(&text))
 }

@@ -1,6 +1,9 @@
 //! Shows the progress of long simulations.
 
+use std::env;
+use std::io::{self, Write};
 use std::sync::Once;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
@@ -16,28 +19,41 @@ const ESTIMATE_AFTER: Duration = Duration::from_secs(5);
 const LONG_S: f64 = 60.0;
 const STEPS: u64 = 1_000;
 
+/// With this variable, another program draws the bar. It reads lines such as `progress: 0.250` from standard error.
+const LINES_VARIABLE: &str = "HBSIM_PROGRESS_LINES";
+const LINES_PER_S: f64 = 5.0;
+
 /// A bar on standard error.
 pub(super) struct ProgressDisplay {
     bar: ProgressBar,
     estimate: Once,
+    /// The number of the last line, if lines replace the bar.
+    last_line: Option<AtomicU64>,
 }
 
 impl ProgressDisplay {
     pub(super) fn new() -> ProgressDisplay {
         let style = ProgressStyle::with_template("{bar:24} {percent:>3} %  {wide_msg}").expect("it is valid");
-        ProgressDisplay { bar: ProgressBar::new(STEPS).with_style(style), estimate: Once::new() }
+        let last_line = env::var_os(LINES_VARIABLE).map(|_| AtomicU64::new(0));
+        ProgressDisplay { bar: ProgressBar::new(STEPS).with_style(style), estimate: Once::new(), last_line }
     }
 
-    pub(super) fn update(&self, progress: Progress) {
+    /// Fails if the program that reads the lines has ended.
+    pub(super) fn update(&self, progress: Progress) -> io::Result<()> {
         if progress.events == 0 {
             // The time that was spent waiting for a journal says nothing about the speed.
             self.bar.reset_elapsed();
         }
         let elapsed = self.bar.elapsed();
         if elapsed < SHOW_BAR_AFTER || self.bar.is_finished() {
-            return;
+            return Ok(());
         }
-        if !self.bar.is_hidden() {
+        if let Some(last_line) = &self.last_line {
+            let line = (elapsed.as_secs_f64() * LINES_PER_S) as u64;
+            if last_line.swap(line, Ordering::Relaxed) != line {
+                writeln!(io::stderr(), "progress: {:.3}", progress.share_done)?;
+            }
+        } else if !self.bar.is_hidden() {
             self.bar.set_position((progress.share_done * STEPS as f64) as u64);
             self.bar.set_message(message(progress, elapsed));
         } else if elapsed > ESTIMATE_AFTER {
@@ -47,6 +63,7 @@ impl ProgressDisplay {
                 }
             });
         }
+        Ok(())
     }
 
     /// Removes the bar for good.

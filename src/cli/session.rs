@@ -57,10 +57,8 @@ pub(super) fn with_progress<T>(session: Session, quiet: bool, work: impl FnOnce(
     let display = Arc::new(ProgressDisplay::new());
     let shown = (!quiet).then(|| Arc::clone(&display));
     let result = work(&session.on_progress(move |progress| {
-        if let Some(display) = &shown {
-            display.update(progress);
-        }
-        match is_interrupted.load(Ordering::Relaxed) {
+        let is_abandoned = shown.as_ref().is_some_and(|display| display.update(progress).is_err());
+        match is_abandoned || is_interrupted.load(Ordering::Relaxed) {
             true => ControlFlow::Break(()),
             false => ControlFlow::Continue(()),
         }

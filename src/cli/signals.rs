@@ -3,11 +3,9 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-#[cfg(not(target_family = "wasm"))]
 use signal_hook::{consts, flag};
 
 /// Sets a flag after Ctrl-C or a request to terminate.
-#[cfg(not(target_family = "wasm"))]
 pub(super) fn set_on_interrupt(is_interrupted: &Arc<AtomicBool>) {
     let signals = [
         consts::SIGINT,
@@ -20,9 +18,6 @@ pub(super) fn set_on_interrupt(is_interrupted: &Arc<AtomicBool>) {
         let _ = flag::register(signal, Arc::clone(is_interrupted));
     }
 }
-
-#[cfg(target_family = "wasm")]
-pub(super) fn set_on_interrupt(_: &Arc<AtomicBool>) {}
 
 /// Ends with exit code 3 where the system would kill the process because of a limit.
 pub(super) fn report_system_limits() {

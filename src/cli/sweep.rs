@@ -4,7 +4,7 @@ use clap::Args;
 
 use super::experiment::ExperimentOptions;
 use super::inputs::ScenarioArguments;
-use super::printing::{Status, print_cost};
+use super::printing::{Status, print, print_cost};
 use crate::commands::{Job, Request};
 use crate::config::Assignment;
 use crate::error::Error;
@@ -31,6 +31,9 @@ pub(super) struct SweepArguments {
     /// Only simulate one part of the sweep, such as 3/16, and write it to DIR for hbsim merge
     #[arg(long, value_name = "I/N", requires = "out", conflicts_with = "report")]
     shard: Option<Shard>,
+    /// Only print the sweep with all its files as JSON, for hbsim shard
+    #[arg(long, hide = true)]
+    print_request: bool,
 }
 
 pub(super) fn sweep(arguments: &SweepArguments) -> Result<Status, Error> {
@@ -42,6 +45,9 @@ pub(super) fn sweep(arguments: &SweepArguments) -> Result<Status, Error> {
         precision: arguments.precision,
     })?;
     let options = &arguments.options;
+    if arguments.print_request {
+        return print(serde_json::to_string(&job.experiment.request).expect("a request is valid JSON"));
+    }
     if arguments.dry_run {
         return print_cost(job.as_sweep()?.cost(&options.resources.session(), options.output.out.is_none()));
     }

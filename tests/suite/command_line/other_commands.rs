@@ -246,6 +246,28 @@ fn help_and_version_go_to_standard_output() {
 }
 
 #[test]
+fn the_help_begins_with_examples_that_work_and_the_everyday_commands() {
+    let help = hbsim_ok(&["--help"]).stdout;
+    let [_, _, examples, everyday, ..] = help.split("\n\n").collect::<Vec<_>>()[..] else { panic!("{help}") };
+    assert!(examples.starts_with("Examples:\n  hbsim run first\n"), "{help}");
+    for example in examples.lines().skip(1) {
+        hbsim_ok(&example.split_whitespace().skip(1).collect::<Vec<_>>());
+    }
+    let commands: Vec<_> = everyday.lines().filter_map(|line| line.split_whitespace().next()).collect();
+    assert_eq!(commands, ["Simulate:", "run", "sweep", "tune", "compare", "play"]);
+}
+
+#[test]
+fn more_details_are_only_offered_if_there_are_some() {
+    for (arguments, last_line) in [
+        (["run", "game"], "More with --all, charts with --report FILE.html."),
+        (["tune", "etcd-lease"], "Charts with --report FILE.html."),
+    ] {
+        assert_eq!(hbsim_ok(&arguments).stdout.lines().last(), Some(last_line));
+    }
+}
+
+#[test]
 fn the_name_of_a_product_lists_its_presets() {
     let folder = scratch("products");
     fs::create_dir(folder.join("etcd")).expect("the folder can be created");

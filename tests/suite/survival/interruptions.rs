@@ -2,7 +2,8 @@
 #![cfg(unix)]
 
 use std::fs;
-use std::process::{Child, Command};
+use std::io::{BufRead, BufReader};
+use std::process::{Child, Command, Stdio};
 use std::thread::sleep;
 use std::time::Duration;
 
@@ -89,4 +90,33 @@ fn an_interruption_while_results_are_written_leaves_no_incomplete_folder() {
         assert_same_files(&folder.results("out"), &expected, "resumed");
     }
     println!("{interrupted} of 20 were interrupted");
+}
+
+#[test]
+fn a_program_can_read_the_progress_and_the_simulation_stops_when_it_ends() {
+    let folder = TestFolder::new("progress-lines");
+    let mut endless = folder.command("run swim --set duration=1d --replications 1000");
+    let mut child =
+        endless.env("HBSIM_PROGRESS_LINES", "1").stderr(Stdio::piped()).spawn().expect("it starts");
+    let mut lines = BufReader::new(child.stderr.take().expect("a pipe")).lines();
+    let first = lines.next().expect("a line").expect("it is text");
+    assert!(first.starts_with("progress: 0."), "{first}");
+    drop(lines);
+    assert_eq!(child.wait().expect("it ends").code(), Some(130));
+}
+
+#[test]
+fn a_printed_sweep_can_be_simulated_without_its_file() {
+    let (folder, expected) = TestFolder::with_results("printed-sweep");
+    let request = fs::File::create(folder.path("request.json")).expect("it can be created");
+    let status = folder.command("sweep small.toml --print-request").stdout(request).status();
+    assert!(status.expect("it starts").success());
+    fs::remove_file(folder.path("small.toml")).expect("it can be deleted");
+    for shard in ["1/2", "2/2"] {
+        let request = fs::File::open(folder.path("request.json")).expect("it can be read");
+        let status = folder.command(&format!("shard {shard} --out parts")).stdin(request).status();
+        assert!(status.expect("it starts").success());
+    }
+    folder.hbsim_ok("merge parts --out out");
+    assert_same_files(&folder.results("out"), &expected, "merged");
 }
