@@ -1,4 +1,4 @@
-"""Functions that all notebooks use: guesses, checks of the text, and charts."""
+"""Functions that all notebooks use: guesses and charts."""
 
 import math
 
@@ -8,26 +8,6 @@ import pandas as pd
 # Colours that colour-blind readers can distinguish (Okabe and Ito). Lines also differ in their dashes.
 COLOURS = ["#0072B2", "#D55E00", "#009E73", "#CC79A7", "#56B4E9", "#E69F00", "#000000"]
 SIMULATED, THEORY, HIGHLIGHT = "#0072B2", "#555555", "#D55E00"
-
-
-def expect(value, about=None, within=None, between=None):
-    """Fails if a value differs from what the text says.
-
-    >>> expect(12.61, about=12.6, within=0.1)
-    >>> expect(13.4, about=12.6, within=0.1)
-    Traceback (most recent call last):
-    AssertionError: the text says 12.6 ± 0.1, but the value is 13.4
-    >>> expect(0.3, between=(0.4, 0.6))
-    Traceback (most recent call last):
-    AssertionError: the text says 0.4 to 0.6, but the value is 0.3
-    """
-    if between is None:
-        within = abs(about) * 0.005 if within is None else within
-        text, matches = f"{about:g} ± {within:g}", abs(value - about) <= within * (1 + 1e-9)
-    else:
-        text, matches = f"{between[0]:g} to {between[1]:g}", between[0] <= value <= between[1]
-    # NaN never matches.
-    assert matches, f"the text says {text}, but the value is {value:g}"
 
 
 def reveal(guess, answer, unit=""):
@@ -71,8 +51,12 @@ def with_upper_limits(table, column):
     """For rare events: the rate or, if there were none, its 95 % upper limit. The new column `kind` says which of them it is."""
     seen = table[column] > 0
     limit = table[f"{column}_high"]
-    return table.assign(shown=table[column].where(seen, limit), low=table[f"{column}_low"].where(seen, limit),
-                        high=limit, kind=seen.map({True: SEEN, False: NOT_SEEN}))
+    return table.assign(
+        shown=table[column].where(seen, limit),
+        low=table[f"{column}_low"].where(seen, limit),
+        high=limit,
+        kind=seen.map({True: SEEN, False: NOT_SEEN}),
+    )
 
 
 def curves(table, x, column, series, y_axis, rare=False):
@@ -116,24 +100,34 @@ def titled(chart, title, *subtitle, width=520, height=260):
 def theme():
     """Font sizes for a lecture hall."""
     axis = {"labelFontSize": 13, "titleFontSize": 14, "titleFontWeight": "normal", "gridColor": "#e4e4e4"}
-    return {"config": {
-        "background": "white",
-        "axis": axis,
-        "legend": {"labelFontSize": 13, "titleFontSize": 13, "titleFontWeight": "normal", "labelLimit": 400,
-                   "symbolStrokeWidth": 2.5, "symbolSize": 90},
-        "header": {"labelFontSize": 13, "titleFontSize": 14},
-        "title": {"anchor": "start", "fontSize": 17, "subtitleFontSize": 14, "subtitleColor": "#444444", "offset": 14},
-        "range": {"category": COLOURS},
-        "view": {"stroke": None},
-        "line": {"strokeWidth": 2.5},
-        "point": {"size": 70, "filled": True, "opacity": 1},
-        "rule": {"strokeWidth": 2},
-    }}
+    return {
+        "config": {
+            "background": "white",
+            "axis": axis,
+            "legend": {
+                "labelFontSize": 13,
+                "titleFontSize": 13,
+                "titleFontWeight": "normal",
+                "labelLimit": 400,
+                "symbolStrokeWidth": 2.5,
+                "symbolSize": 90,
+            },
+            "header": {"labelFontSize": 13, "titleFontSize": 14},
+            "title": {
+                "anchor": "start",
+                "fontSize": 17,
+                "subtitleFontSize": 14,
+                "subtitleColor": "#444444",
+                "offset": 14,
+            },
+            "range": {"category": COLOURS},
+            "view": {"stroke": None},
+            "line": {"strokeWidth": 2.5},
+            "point": {"size": 70, "filled": True, "opacity": 1},
+            "rule": {"strokeWidth": 2},
+        }
+    }
 
 
-# Charts as SVG work in any Jupyter, in print and without a network.
-try:
-    import vl_convert  # noqa: F401
-    alt.renderers.enable("svg")
-except ImportError:
-    pass
+# Pictures work in any Jupyter, in a repository viewer, in print and without a network.
+alt.renderers.enable("png", ppi=144)

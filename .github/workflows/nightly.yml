@@ -15,8 +15,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - uses: mamba-org/setup-micromamba@v2
-      - run: rustup target add {x86_64,i686,aarch64}-unknown-linux-musl wasm32-wasip1
-      - run: sudo apt-get update && sudo apt-get install --yes qemu-user parallel
+      - run: sudo apt-get update && sudo apt-get install --yes qemu-user libc6-arm64-cross parallel
       # One test mounts a small disk in a namespace of its own.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/nightly

@@ -30,6 +30,14 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/lint
 
+  python:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v5
+      - uses: Swatinem/rust-cache@v2
+      - run: .ci/python
+      - run: .ci/notebooks
+
   web:
     runs-on: ubuntu-latest
     steps:

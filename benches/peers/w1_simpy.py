@@ -85,15 +85,19 @@ def main():
     cluster = Cluster(env, nodes, horizon)
     env.run(until=horizon)
     detections = cluster.monitor.detections
-    print(json.dumps({
-        "program": "w1-simpy",
-        "nodes": nodes,
-        "heartbeats": cluster.heartbeats,
-        "detections": len(detections),
-        "detection_mean_s": sum(detections) / len(detections) if detections else None,
-        "false_positives": cluster.monitor.false_positives,
-        "seconds_user": resource.getrusage(resource.RUSAGE_SELF).ru_utime,
-    }))
+    print(
+        json.dumps(
+            {
+                "program": "w1-simpy",
+                "nodes": nodes,
+                "heartbeats": cluster.heartbeats,
+                "detections": len(detections),
+                "detection_mean_s": sum(detections) / len(detections) if detections else None,
+                "false_positives": cluster.monitor.false_positives,
+                "seconds_user": resource.getrusage(resource.RUSAGE_SELF).ru_utime,
+            }
+        )
+    )
 
 
 if __name__ == "__main__":

@@ -118,16 +118,20 @@ def main():
     cluster = Cluster(env, nodes)
     env.run(until=horizon)
     times = [cluster.times_to_detection(subject) for subject in cluster.crashed]
-    print(json.dumps({
-        "program": "w2-simpy",
-        "nodes": nodes,
-        "messages": cluster.messages,
-        "detections": sum(map(len, times)),
-        "detection_first_s_mean": mean([min(of_one) for of_one in times if of_one]),
-        "detection_all_s_mean": mean([max(of_one) for of_one in times if of_one]),
-        "false_positives": cluster.false_positives,
-        "seconds_user": resource.getrusage(resource.RUSAGE_SELF).ru_utime,
-    }))
+    print(
+        json.dumps(
+            {
+                "program": "w2-simpy",
+                "nodes": nodes,
+                "messages": cluster.messages,
+                "detections": sum(map(len, times)),
+                "detection_first_s_mean": mean([min(of_one) for of_one in times if of_one]),
+                "detection_all_s_mean": mean([max(of_one) for of_one in times if of_one]),
+                "false_positives": cluster.false_positives,
+                "seconds_user": resource.getrusage(resource.RUSAGE_SELF).ru_utime,
+            }
+        )
+    )
 
 
 if __name__ == "__main__":

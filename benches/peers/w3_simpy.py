@@ -107,15 +107,19 @@ def main():
     env = simpy.Environment()
     cluster = Cluster(env, nodes)
     env.run(until=horizon)
-    print(json.dumps({
-        "program": "w3-simpy",
-        "nodes": nodes,
-        "messages": cluster.messages,
-        "probes": cluster.probes,
-        "indirect_rounds": cluster.indirect_rounds,
-        "suspicions": cluster.suspicions,
-        "seconds_user": resource.getrusage(resource.RUSAGE_SELF).ru_utime,
-    }))
+    print(
+        json.dumps(
+            {
+                "program": "w3-simpy",
+                "nodes": nodes,
+                "messages": cluster.messages,
+                "probes": cluster.probes,
+                "indirect_rounds": cluster.indirect_rounds,
+                "suspicions": cluster.suspicions,
+                "seconds_user": resource.getrusage(resource.RUSAGE_SELF).ru_utime,
+            }
+        )
+    )
 
 
 if __name__ == "__main__":

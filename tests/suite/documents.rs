@@ -36,18 +36,13 @@ use crate::golden::is_rewriting;
 use crate::program::{hbsim, project};
 
 /// The start of each command that is not run, and the reason.
-const NOT_RUN: [(&str, &str); 20] = [
+const NOT_RUN: [(&str, &str); 15] = [
     ("packages/web/build", "a step of .ci/web"),
     ("HBSIM_PLAYGROUND=", "needs the page, which .ci/web builds"),
-    (".ci/run", "runs this test"),
-    ("cargo build --release", "a step of .ci/run"),
-    ("notebooks/run", "a step of .ci/nightly, which needs Python packages"),
+    (".ci/", "runs this test, or takes many minutes"),
+    ("python3 notebooks/start.py", "a step of .ci/notebooks"),
     ("cargo install", "changes the machine"),
-    ("git clone", "needs a network"),
-    ("cd notebooks", "only changes the folder"),
-    ("python3 -m venv", "a step of .ci/nightly"),
-    ("pip install", "needs a network"),
-    ("jupyter lab", "does not end by itself"),
+    ("pip install", "a step of .ci/python"),
     ("hbsim run peers --set 'topology={kind=\"ring\"", "contributing.rs runs it"),
     ("hbsim run first --set 'detector={kind=\"startup\"", "contributing.rs runs it"),
     ("hbsim run first --set topology.kind=pull --set 'faults=[{kind=\"deaf\"", "contributing.rs runs it"),
@@ -63,7 +58,7 @@ const NOT_RUN: [(&str, &str); 20] = [
 const LONG: [&str; 2] = ["hbsim compare same-crashes", "hbsim compare systems"];
 
 /// Folders with documents, besides the project folder.
-const FOLDERS: [&str; 5] = ["docs", "results", "examples", "benches", "notebooks"];
+const FOLDERS: [&str; 6] = ["docs", "packages/python", "results", "examples", "benches", "notebooks"];
 
 /// All documents.
 fn pages() -> Vec<Page> {

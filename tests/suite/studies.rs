@@ -1,7 +1,6 @@
 //! The published results in `results/` are up to date: running their commands gives the same files.
 //!
-//! `results/README.md` contains the commands of the studies. `results/lessons` contains the tables for the notebooks, each
-//! folder with its command.
+//! `results/README.md` contains the commands of the studies.
 //!
 //! If a change is intended, run `SNAPSHOTS=overwrite cargo test --release studies -- --include-ignored` and read the
 //! diff.
@@ -10,10 +9,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::golden::{difference, is_rewriting};
-use crate::program::{hbsim, hbsim_ok, project, scratch, utf8};
-
-/// The file with the command of a notebook's tables.
-const COMMAND: &str = "command.txt";
+use crate::program::{hbsim_ok, project, scratch, utf8};
 
 /// Results that are not published, because they differ from run to run or are large.
 const UNPUBLISHED: [&str; 2] = ["manifest.toml", "records.part"];
@@ -66,7 +62,7 @@ fn assert_none_outdated(outdated: &[String]) {
     assert!(
         outdated.is_empty(),
         "{}\nTo accept the changes: SNAPSHOTS=overwrite cargo test --release studies -- --include-ignored. Then check whether \
-         results/README.md and the notebooks are still correct",
+         results/README.md is still correct",
         outdated.join("\n")
     );
 }
@@ -102,66 +98,9 @@ fn each_folder_of_results_has_a_command() {
         return;
     }
     let mut documented: Vec<String> = studies().into_iter().map(|(name, _)| name).collect();
-    documented.push("lessons".to_owned());
     documented.sort_unstable();
     let folders = folders_in(&project().join("results"));
     let names: Vec<&str> =
         folders.iter().map(|path| utf8(path.file_name().expect("a name").as_ref())).collect();
     assert_eq!(names, documented, "results/README.md names each folder once");
-}
-
-/// The arguments of a command, as a shell separates them. Only single quotes are supported.
-fn arguments(command: &str) -> Vec<String> {
-    let mut arguments = vec![String::new()];
-    for (number, text) in command.trim().split('\'').enumerate() {
-        let is_quoted = number % 2 == 1;
-        let mut parts = text.split(' ');
-        let first = if is_quoted { text } else { parts.next().unwrap_or_default() };
-        arguments.last_mut().expect("an argument").push_str(first);
-        if !is_quoted {
-            arguments.extend(parts.map(str::to_owned));
-        }
-    }
-    arguments
-}
-
-#[test]
-fn quotes_keep_spaces_in_an_argument() {
-    assert_eq!(
-        arguments("hbsim run a --set 'x={y=\"b c\"}' --out d\n"),
-        ["hbsim", "run", "a", "--set", "x={y=\"b c\"}", "--out", "d"]
-    );
-}
-
-#[test]
-#[ignore = "long: run by .ci/nightly"]
-fn tables_for_the_notebooks_are_up_to_date() {
-    let lessons = folders_in(&project().join("results/lessons"));
-    assert!(lessons.len() >= 50, "only {} folders were found", lessons.len());
-    let scratch = scratch("lessons");
-    let mut outdated = Vec::new();
-    for published in lessons {
-        let current = scratch.join(published.file_name().expect("a name"));
-        fs::create_dir_all(&current).expect("the folder can be created");
-        let command = fs::read_to_string(published.join(COMMAND)).expect("the command");
-        let arguments = arguments(&command);
-        // The command ends with `--out FOLDER` or `> FILE`.
-        let (run, [output, target]) = arguments.split_last_chunk().expect("a command");
-        let mut run: Vec<&str> = run.iter().skip(1).map(String::as_str).collect();
-        if output == "--out" {
-            run.extend(["--out", utf8(&current), "--quiet"]);
-        }
-        let result = hbsim(&run);
-        // The scenario may have an expectation that is not met.
-        assert!(matches!(result.code, Some(0 | 1)), "{command}: {}", result.stderr);
-        if output == ">" {
-            let name = Path::new(target).file_name().expect("a file name");
-            fs::write(current.join(name), result.stdout).expect("the file can be written");
-        }
-        // Only the files that a notebook reads are published.
-        for file in files_in(&published).into_iter().filter(|name| name != COMMAND) {
-            outdated.extend(difference_of_files(&published.join(&file), &current.join(&file)));
-        }
-    }
-    assert_none_outdated(&outdated);
 }

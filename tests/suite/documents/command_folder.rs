@@ -14,10 +14,13 @@ enum Source {
     Command(&'static str),
     /// It is a file or folder of the project.
     Project(&'static str),
+    /// It is the first TOML block of the README.
+    Readme,
 }
 
 /// Files that the commands in the documentation name and readers have.
-const FILES: [(&str, Source); 10] = [
+const FILES: [(&str, Source); 11] = [
+    ("cluster.toml", Source::Readme),
     ("my.toml", Source::Command("hbsim new my.toml")),
     ("other.toml", Source::Command("hbsim show ties > other.toml")),
     ("mine.toml", Source::Command("hbsim show kubernetes-node > mine.toml")),
@@ -90,6 +93,11 @@ impl<'a> CommandFolder<'a> {
                     assert_eq!(output.code, Some(0), "{command}: {}", output.stdout);
                 }
                 Source::Project(path) => copy(&project().join(path), &target),
+                Source::Readme => {
+                    let readme = fs::read_to_string(project().join("README.md")).expect("it can be read");
+                    let scenario = readme.split("```").find_map(|block| block.strip_prefix("toml\n"));
+                    fs::write(target, scenario.expect("a scenario")).expect("it can be written");
+                }
             }
         }
     }

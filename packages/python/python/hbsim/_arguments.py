@@ -1,0 +1,93 @@
+"""Turns Python values into the arguments of the program."""
+
+import json
+import numbers
+import os
+from collections.abc import Iterable, Mapping
+from typing import TypedDict
+
+Path = str | os.PathLike[str]
+
+Scenario = Path
+"""A TOML file, or the name of a built-in scenario or real system."""
+
+Changes = Mapping[str, object]
+"""Keys with their new values, such as `{"topology.interval": "2s", "network.loss": 0.01}`."""
+
+
+class ScenarioOptions(TypedDict, total=False):
+    """Options that change a scenario."""
+
+    conditions: Path
+    """How network and processes behave: quiet, rack, zone, busy, wan, or a file of `hbsim measure`."""
+    ping: Path | Iterable[Path]
+    """Logs of `ping`."""
+    gc: Path | Iterable[Path]
+    """Garbage collection logs."""
+    nodes: int
+    seed: int
+    replications: int
+
+
+class Options(ScenarioOptions, total=False):
+    """Options of `run`, `sweep`, `compare` and `tune`."""
+
+    threads: int
+    out: Path
+    """A folder for the CSV files. An interrupted call with the same folder continues where it has stopped."""
+    replace: bool
+    """Whether to replace the results of another experiment in `out`."""
+
+
+def check_names(options: Iterable[str], known: type[ScenarioOptions]) -> None:
+    names = sorted(known.__optional_keys__)
+    for name in options:
+        if name not in names:
+            raise TypeError(
+                f"`{name}` is not an option. The options are {', '.join(names)}. "
+                'To change a key of the scenario, write changes={"topology.interval": "2s"}'
+            )
+
+
+def scenario_arguments(changes: Changes | None, options: ScenarioOptions) -> list[str]:
+    return [
+        *assignments("--set", changes),
+        *option("--in", options.get("conditions")),
+        *option("--ping", options.get("ping")),
+        *option("--gc", options.get("gc")),
+        *option("--nodes", options.get("nodes")),
+        *option("--seed", options.get("seed")),
+        *option("--replications", options.get("replications")),
+    ]
+
+
+def option(name: str, value: object) -> list[str]:
+    """The option once for each value, and not at all for `None`."""
+    if value is None:
+        return []
+    values = value if isinstance(value, Iterable) and not isinstance(value, str) else [value]
+    return [f"{name}={value}" for value in values]
+
+
+def assignments(name: str, values: Changes | None) -> list[str]:
+    """The option once for each key. A text is written as on the command line, so it can be a range."""
+    if not isinstance(values, Mapping | None):
+        raise TypeError(f'expected keys with values, such as {{"topology.interval": "2s"}}, found {values!r}')
+    pairs = (values or {}).items()
+    return [f"{name}={key}={value if isinstance(value, str) else toml(value)}" for key, value in pairs]
+
+
+def toml(value: object) -> str:
+    """A value as TOML on one line. Numbers and lists can be those of NumPy."""
+    match value:
+        case bool() | str():
+            return json.dumps(value, ensure_ascii=False)
+        case os.PathLike():
+            return toml(os.fspath(value))
+        case numbers.Real():
+            return str(value)
+        case Mapping():
+            return "{" + ",".join(f"{toml(key)}={toml(inner)}" for key, inner in value.items()) + "}"
+        case Iterable():
+            return "[" + ",".join(toml(inner) for inner in value) + "]"
+    raise TypeError(f'{value!r} cannot be a value in a scenario. Use a number, a list, a dict or a text such as "2s"')

@@ -1,0 +1,159 @@
+"""One function for each command."""
+
+import io
+import json
+import os
+import shutil
+import tempfile
+from collections.abc import Iterable, Sequence
+from concurrent.futures import Executor
+from pathlib import Path
+from typing import Unpack
+
+import pandas as pd
+
+from ._arguments import (
+    Changes,
+    Options,
+    Scenario,
+    ScenarioOptions,
+    assignments,
+    check_names,
+    option,
+    scenario_arguments,
+)
+from ._program import call
+from ._results import Page, Results, read_results
+from ._shards import parts_folder, simulate_shards
+
+
+def run(scenario: Scenario, changes: Changes | None = None, **options: Unpack[Options]) -> Results:
+    """Simulates a scenario. The result has one row.
+
+    hbsim.run("first", {"detector.misses": 2}, nodes=200)
+    """
+    return simulate(command("run", [scenario], changes, options, Options), options)
+
+
+def sweep(
+    scenario: Scenario,
+    values: Changes | None = None,
+    changes: Changes | None = None,
+    *,
+    where: str | Iterable[str] | None = None,
+    precision: str | None = None,
+    executor: Executor | None = None,
+    shards: int = 64,
+    **options: Unpack[Options],
+) -> Results:
+    """Simulates all combinations of `values`. The result has a row for each.
+
+    hbsim.sweep("first", {"topology.interval": ["1s", "5s"], "detector.misses": "2..4"})
+
+    `where` selects combinations: "detector.timeout >= 2 * topology.interval". `precision` adds runs until each
+    95 % interval is this narrow: "5%".
+
+    With an `executor`, the sweep is split into `shards` tasks. Each has one thread, unless `threads` says otherwise.
+    The results are the same as without it.
+    """
+    arguments = command("sweep", [scenario], changes, options, Options)
+    arguments += assignments("--sweep", values) + option("--where", where) + option("--precision", precision)
+    if executor is None:
+        return simulate(arguments, options)
+    if not isinstance(executor, Executor):
+        raise TypeError("executor must be a concurrent.futures.Executor. For Dask, write client.get_executor()")
+    if shards < 1:
+        raise ValueError(f"shards is {shards}, but must be at least 1")
+    request = call([*arguments, "--print-request"]).text
+    with tempfile.TemporaryDirectory(prefix="hbsim-") as scratch:
+        parts = parts_folder(Path(options.get("out") or Path(scratch, "results")), request, shards)
+        simulate_shards(executor, request, parts, count=shards, threads=options.get("threads") or 1)
+        results = collect(["merge", str(parts.absolute())], options)
+        shutil.rmtree(parts)
+    return results
+
+
+def compare(*scenarios: Scenario, changes: Changes | None = None, **options: Unpack[Options]) -> Results:
+    """Simulates scenarios with the same crashes. The result has a row for each.
+
+    hbsim.compare("same-crashes/gossip", "same-crashes/swim", nodes=50)
+
+    `tables["differences"]` has their differences from the first one.
+    """
+    return simulate(command("compare", scenarios, changes, options, Options), options)
+
+
+def tune(
+    scenario: Scenario,
+    changes: Changes | None = None,
+    *,
+    detect: str | None = None,
+    false_positives: str | None = None,
+    survive: str | None = None,
+    messages: str | None = None,
+    over: Changes | None = None,
+    **options: Unpack[Options],
+) -> Results:
+    """Reviews the interval and the timeout, and recommends others if they miss a goal.
+
+    hbsim.tune("kafka-consumer", detect="< 40s", false_positives="< 1/quarter")
+
+    The column `setting` names the rows, such as "recommendation" and "current". If no setting meets all goals, there
+    is no recommendation, and `missed_goal` is true. `over` limits the search: {"topology.interval": "1s..5s"}.
+    """
+    arguments = command("tune", [scenario], changes, options, Options)
+    arguments += option("--detect", detect) + option("--false-positives", false_positives)
+    arguments += option("--survive", survive) + option("--messages", messages) + assignments("--over", over)
+    return simulate(arguments, options, main_table="settings")
+
+
+def why(scenario: Scenario, changes: Changes | None = None, **options: Unpack[ScenarioOptions]) -> str:
+    """Explains the first wrong opinion, or else the first detection, event by event."""
+    return call(command("why", [scenario], changes, options)).text
+
+
+def explain(scenario: Scenario, changes: Changes | None = None, **options: Unpack[ScenarioOptions]) -> pd.DataFrame:
+    """What theory predicts, without a simulation. The result has a row for each claim."""
+    explanation = call([*command("explain", [scenario], changes, options), "--format=json"]).text
+    columns = ["topic", "claim", "relation", "value", "unit", "formula", "numbers", "reason", "metric"]
+    return pd.DataFrame(json.loads(explanation)["claims"], columns=columns)
+
+
+def systems() -> pd.DataFrame:
+    """The built-in real systems with their defaults, and what theory predicts for them."""
+    return pd.read_csv(io.StringIO(call(["list", "systems", "--format=csv"]).text))
+
+
+def play(scenario: Scenario | None = None, changes: Changes | None = None, **options: Unpack[ScenarioOptions]) -> Page:
+    """The playground, with this scenario or else with its first lesson."""
+    scenarios = [] if scenario is None else [scenario]
+    return Page(call([*command("play", scenarios, changes, options), "--out=-"]).text)
+
+
+def command(
+    name: str,
+    scenarios: Sequence[Scenario],
+    changes: Changes | None,
+    options: ScenarioOptions,
+    known: type[ScenarioOptions] = ScenarioOptions,
+) -> list[str]:
+    """The arguments that all commands with scenarios have."""
+    check_names(options, known)
+    for scenario in scenarios:
+        if not isinstance(scenario, str | os.PathLike):
+            raise TypeError(f"expected the file or the name of a scenario, found {scenario!r}")
+    return [name, *map(os.fspath, scenarios), *scenario_arguments(changes, options)]
+
+
+def simulate(arguments: list[str], options: Options, main_table: str = "summary") -> Results:
+    return collect([*arguments, "--resume", *option("--threads", options.get("threads"))], options, main_table)
+
+
+def collect(arguments: list[str], options: Options, main_table: str = "summary") -> Results:
+    """Runs a command that writes a folder of results and a report, and reads both."""
+    with tempfile.TemporaryDirectory(prefix="hbsim-") as scratch:
+        folder, report = Path(options.get("out") or Path(scratch, "results")), Path(scratch, "report.html")
+        replace = ["--replace"] if options.get("replace") else []
+        output = call([*arguments, "--all-columns", f"--out={folder}", f"--report={report}", *replace])
+        page = Page(report.read_text(encoding="utf-8"))
+        return read_results(folder, main_table, text=output.text, report=page, missed_goal=output.missed_goal)

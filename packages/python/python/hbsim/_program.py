@@ -1,0 +1,93 @@
+"""Runs the program `hbsim`, which is a part of this package."""
+
+import functools
+import importlib.metadata
+import os
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from typing import NoReturn
+
+from tqdm import tqdm
+
+MISSED_GOAL = 1
+PROGRESS = "progress: "
+ERROR = "error: "
+
+
+class Error(Exception):
+    """The program has failed. The message says what is wrong, where, and what to write instead."""
+
+    def _render_traceback_(self) -> list[str]:
+        """Jupyter shows only the message. The functions of this package would hide it."""
+        return [f"hbsim.Error: {self}"]
+
+
+@dataclass
+class Output:
+    text: str
+    missed_goal: bool
+
+
+@functools.cache
+def program() -> str:
+    """The path of the program. Its folder need not be on the PATH."""
+    for file in importlib.metadata.files("hbsim") or []:
+        if file.name in ("hbsim", "hbsim.exe"):
+            return os.path.normpath(file.locate())
+    raise Error("the program hbsim is missing; install the package again")
+
+
+def progress_bar(total: int, *, hidden: bool = False) -> "tqdm[NoReturn]":
+    """A bar that only appears in terminals and notebooks, and only if the work takes a while."""
+    is_watched = "ipykernel" in sys.modules or sys.stderr.isatty()
+    return tqdm(
+        total=total,
+        disable=hidden or not is_watched,
+        delay=0.5,
+        leave=False,
+        bar_format="{bar:24} {percentage:3.0f} %  {remaining} left",
+    )
+
+
+def call(arguments: Sequence[str], *, stdin: str = "", show_progress: bool = True) -> Output:
+    """Runs the program to its end. It stops after an interruption, and if this process dies."""
+    # With files instead of pipes, only standard error must be read while the program runs.
+    with tempfile.TemporaryFile() as input_file, tempfile.TemporaryFile() as output_file:
+        input_file.write(stdin.encode())
+        input_file.seek(0)
+        with subprocess.Popen(
+            [program(), *arguments],
+            stdin=input_file,
+            stdout=output_file,
+            stderr=subprocess.PIPE,
+            encoding="utf-8",
+            env=os.environ | {"HBSIM_PROGRESS_LINES": "1"},
+        ) as process:
+            try:
+                error = follow(process.stderr or [], show_progress)
+            except BaseException:
+                process.terminate()
+                process.wait()
+                raise
+        if process.returncode not in (0, MISSED_GOAL):
+            raise Error(error or f"the program hbsim was stopped; its exit code is {process.returncode}")
+        output_file.seek(0)
+        return Output(output_file.read().decode(), missed_goal=process.returncode == MISSED_GOAL)
+
+
+def follow(stderr: Iterable[str], show_progress: bool) -> str:
+    """Shows progress and warnings as they come, and returns the error at the end, if there is one."""
+    error = ""
+    with progress_bar(100, hidden=not show_progress) as bar:
+        for line in stderr:
+            if error or line.startswith(ERROR):
+                error += line
+            elif line.startswith(PROGRESS):
+                bar.update(100 * float(line.removeprefix(PROGRESS)) - bar.n)
+            else:
+                bar.clear()
+                sys.stderr.write(line)
+    return error.removeprefix(ERROR).rstrip()

@@ -1,0 +1,133 @@
+"""The functions give the results of the command line as DataFrames."""
+
+import pickle
+from collections.abc import Callable
+from pathlib import Path
+
+import numpy as np
+import pandas as pd
+import pytest
+from support import command_line, files_in
+
+import hbsim
+
+GC_LOG = Path(__file__).parents[3] / "scenarios/measured/gc.log"
+
+
+@pytest.mark.parametrize(
+    ("function", "command"),
+    [
+        (lambda: hbsim.run("small.toml", out="out"), "run small.toml"),
+        (
+            lambda: hbsim.run(Path("small.toml"), nodes=9, seed=7, replications=3, threads=1, out=Path("out")),
+            "run small.toml --nodes 9 --seed 7 --replications 3",
+        ),
+        (
+            lambda: hbsim.run("small.toml", {"detector": {"kind": "misses", "misses": np.int64(2)}}, out="out"),
+            'run small.toml --set detector={"kind"="misses","misses"=2}',
+        ),
+        (
+            lambda: hbsim.run("small.toml", conditions="quiet", gc=GC_LOG, out="out"),
+            f"run small.toml --in quiet --gc {GC_LOG}",
+        ),
+        (
+            lambda: hbsim.sweep("small.toml", {"network.loss": "0,0.1"}, precision="2%", out="out"),
+            "sweep small.toml --sweep network.loss=0,0.1 --precision 2%",
+        ),
+        (
+            lambda: hbsim.compare("small.toml", "pull", changes={"duration": "10m"}, nodes=30, out="out"),
+            "compare small.toml pull --set duration=10m --nodes 30",
+        ),
+        (
+            lambda: hbsim.tune("kafka-consumer", detect="40s", false_positives="1/month", survive="9s", out="out"),
+            "tune kafka-consumer --detect 40s --false-positives 1/month --survive 9s",
+        ),
+        (
+            lambda: hbsim.tune("kafka-consumer", messages="30/s", over={"topology.interval": "4s,5s"}, out="out"),
+            "tune kafka-consumer --messages 30/s --over topology.interval=4s,5s",
+        ),
+    ],
+    ids=lambda value: value.replace(str(GC_LOG), "gc.log") if isinstance(value, str) else "",
+)
+def test_files_text_and_report_are_those_of_the_command_line(
+    function: Callable[[], hbsim.Results], command: str
+) -> None:
+    text = command_line(*command.split(), "--all-columns", "--out=expected", "--report=expected.html")
+    results = function()
+    assert files_in("out") == files_in("expected")
+    assert (results.text, str(results)) == (text, text.rstrip())
+    assert results.report.html == Path("expected.html").read_text(encoding="utf-8")
+    assert (results.detection_s_p99_low <= results.detection_s_p99).all()
+
+
+def test_a_sweep_has_a_row_for_each_combination_and_numbers_in_its_columns() -> None:
+    values = {"topology.interval": ("500ms", "2s"), "network.loss": np.linspace(0, 0.1, 2)}
+    results = hbsim.sweep("small.toml", values, where="topology.interval < 1s or network.loss > 0")
+    assert results[["interval_s", "loss"]].to_numpy().tolist() == [[0.5, 0], [0.5, 0.1], [2, 0.1]]
+    theory = 3 - results.interval_s[0] / 2
+    assert results.detection_s_mean_low[0] < theory < results.detection_s_mean_high[0]
+    assert (results.false_positives_per_node_day_high > results.false_positives_per_node_day).all()
+
+
+def test_results_have_all_tables_and_leave_no_files(folder: Path) -> None:
+    results = hbsim.run("small.toml")
+    assert len(results.tables["runs"]) == 10
+    assert results.tables["detections"].query("observers == 'acting'").shape[0] == results.crashes.item()
+    assert [file.name for file in folder.iterdir()] == ["small.toml"]
+
+
+def test_results_can_be_pickled_and_what_is_made_of_them_is_a_plain_table() -> None:
+    results = hbsim.run("small.toml")
+    assert pickle.loads(pickle.dumps(results)).text == results.text
+    for derived in (results.head(), results[["crashes"]], results.assign(one=1), pd.concat([results, results])):
+        assert type(derived) is pd.DataFrame
+
+
+@pytest.mark.parametrize(("goal", "is_missed"), [("< 40s", False), ("< 10ms", True)])
+def test_a_missed_goal_is_a_result_and_not_an_error(goal: str, is_missed: bool) -> None:
+    results = hbsim.tune("kafka-consumer", detect=goal)
+    assert results.missed_goal == is_missed
+    assert ("recommendation" in set(results.setting)) != is_missed
+
+
+def test_theory_explanations_and_systems() -> None:
+    assert hbsim.explain("first", nodes=50).set_index("claim").value["messages per second"] == 10
+    assert hbsim.why("small.toml", {"network.loss": 0.2}) == command_line("why", "small.toml", "--set=network.loss=0.2")
+    assert hbsim.systems().set_index("scenario").interval_s["kubernetes-node"] == 10
+
+
+@pytest.mark.parametrize(
+    ("function", "error", "words"),
+    [
+        (lambda: hbsim.run("first", {"detector.mises": 2}), hbsim.Error, "(?s)^`mises` is not a key.*mean `misses`"),
+        (lambda: hbsim.run("frist"), hbsim.Error, "first"),
+        (lambda: hbsim.run("first", nodes=3), hbsim.Error, r"(?s)--> first:\d+:\d+.*\^\^\^"),
+        (lambda: hbsim.run("first", nodes=-1), hbsim.Error, "--nodes"),
+        (lambda: hbsim.tune("first", detect="soon"), hbsim.Error, "soon"),
+        (lambda: hbsim.run("first", interval="2s"), TypeError, "`interval` is not an option"),  # type: ignore[call-arg]
+        (lambda: hbsim.why("first", out="out"), TypeError, "`out` is not an option"),  # type: ignore[call-arg]
+        (lambda: hbsim.run("first", "a=1"), TypeError, "expected keys with values"),  # type: ignore[arg-type]
+        (lambda: hbsim.run("first", {"duration": None}), TypeError, "None cannot be a value"),
+        (lambda: hbsim.compare(["first", "pull"]), TypeError, "the name of a scenario"),  # type: ignore[arg-type]
+    ],
+)
+def test_errors_say_what_is_wrong(function: Callable[[], object], error: type[Exception], words: str) -> None:
+    with pytest.raises(error, match=words):
+        function()
+
+
+def test_warnings_are_shown(capsys: pytest.CaptureFixture[str]) -> None:
+    hbsim.run("small.toml", {"detector.timeout": "1s"})
+    assert capsys.readouterr().err.startswith("warning: ")
+
+
+def test_files_are_not_overwritten() -> None:
+    results = hbsim.run("small.toml", out="out")
+    with pytest.raises(hbsim.Error, match="another experiment"):
+        hbsim.run("small.toml", seed=2, out="out")
+    assert hbsim.run("small.toml", seed=2, out="out", replace=True).seed.item() == 2
+
+    results.report.save("report.html")
+    assert Path("report.html").read_text(encoding="utf-8") == results.report.html
+    with pytest.raises(hbsim.Error, match="small.toml already exists"):
+        results.report.save("small.toml")

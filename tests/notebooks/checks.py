@@ -1,0 +1,241 @@
+"""Checks the numbers in the texts of the notebooks.
+
+Each function has the name of a notebook. It gets the variables of that notebook after its last cell.
+"""
+
+import math
+from statistics import NormalDist
+from types import SimpleNamespace
+
+
+def expect(
+    value: float, *, about: float = math.nan, within: float | None = None, between: tuple[float, float] | None = None
+) -> None:
+    """Fails if a value differs from what the text says. NaN never matches."""
+    if between is None:
+        within = abs(about) * 0.005 if within is None else within
+        text, matches = f"{about:g} ± {within:g}", abs(value - about) <= within * (1 + 1e-9)
+    else:
+        text, matches = f"{between[0]:g} to {between[1]:g}", between[0] <= value <= between[1]
+    assert matches, f"the text says {text}, but the value is {value:g}"
+
+
+def interval_and_timeout(lesson: SimpleNamespace) -> None:
+    expect(len(lesson.detections), about=1000)
+    expect(lesson.mean, about=12.6, within=0.1)
+    expect(lesson.detections.detection_s.min(), between=(10.1, 10.2))
+    expect(lesson.detections.detection_s.max(), between=(15.0, 15.1))
+    expect(lesson.first.detection_s_p99.item(), about=15.05, within=0.05)
+
+    expect(lesson.ticks.detection_s_mean.item(), about=15.1, within=0.25)
+    # Values near the maximum are rare.
+    expect(lesson.ticks.tables["detections"].detection_s.max(), between=(18.5, 20.1))
+    expect(lesson.checks.detection_s_mean.item(), about=15.1, within=0.25)
+
+    three = lesson.grid.query("timeout_s == 3").set_index("interval_s")
+    expect(three.detection_s_mean[0.25] - three.detection_s_mean[1], between=(0.3, 0.45))
+    expect(three.false_positives_per_node_day[1.5], about=578, within=15)
+    expect(three.false_positives_per_node_day[1], about=21, within=3)
+    expect(three.false_positives_per_node_day[0.5], about=2.4, within=1.2)
+
+
+def loss_jitter_bursts(lesson: SimpleNamespace) -> None:
+    expect(lesson.rate, about=10.3, within=0.9)
+    expect(0.95 * 0.05**3 * 86_400, about=10.26)
+
+    expect(lesson.example.count("it is lost"), about=3, within=0)
+    assert "3.5 s" in lesson.example
+
+    by_setting = lesson.grid.set_index(["loss", "misses"])
+    expect(
+        by_setting.wrong_opinions_per_pair_day_calculated[0.2, 3],
+        about=(0.8 * 0.2**2 + 0.8 * 0.2**3) / 2 * 86_400,
+        within=2,
+    )
+    expect(by_setting.false_positives_per_node_day[0.2, 3], about=1658, within=30)
+
+    at = lesson.ties.set_index("timeout_s").false_positives_per_node_day
+    expect(at[2.98], about=778, within=12)
+    expect(at[3.0], about=428, within=12)
+    expect(at[3.02], about=78, within=4)
+    expect((0.9 * 0.1**2 + 0.9 * 0.1**3) / 2 * 86_400, about=428, within=0.5)
+
+    burst = lesson.both[lesson.both.length == 3.3].iloc[0]
+    expect(100 * 0.01 / (0.01 + 0.3), about=3.2, within=0.05)
+    expect(burst.false_positives_per_node_day, about=413, within=8)
+    expect(lesson.independent.false_positives_per_node_day.item(), about=2.6, within=0.6)
+    expect(burst.wrong_opinion_s_mean / lesson.independent.wrong_opinion_s_mean.item(), between=(4, 7))
+    expect(
+        burst.false_positives_per_node_day / lesson.independent.false_positives_per_node_day.item(), between=(120, 200)
+    )
+    expect(lesson.both[lesson.both.length == 13].false_positives_per_node_day.iloc[0], between=(150, 250))
+
+
+def topologies(lesson: SimpleNamespace) -> None:
+    expect(lesson.all_to_all, about=500 * 499 / 2, within=0)
+    expect(lesson.all_to_all, about=124_750, within=0)
+
+    by = lesson.table.set_index("scenario")
+    expect(by.messages_per_s["pull"] / by.messages_per_s["centralized"], about=2.0, within=0.05)
+    expect(by.messages_per_s["gossip"] / by.messages_per_s["centralized"], about=3, within=0.01)
+    expect(by.load_imbalance["centralized"], about=100, within=1)
+    expect(by.load_imbalance["hierarchical"], about=11, within=0.5)
+    expect(by.load_imbalance["peers"], between=(1, 1.1))
+    expect(by.detection_all_s_mean["gossip"] - by.detection_first_s_mean["gossip"], about=3.5, within=0.3)
+    expect(by.messages_per_s["hierarchical"] / by.messages_per_s["centralized"], about=1.05, within=0.01)
+
+    half_width = by.detection_s_mean_high["peers"] - by.detection_s_mean["peers"]
+    expect(half_width * 1000, about=95, within=15)
+    expect(lesson.close.difference.abs().max(), between=(3, 10))
+    expect((lesson.close.variance_ratio**0.5).min(), between=(20, 100))
+
+    gossip = lesson.sizes[lesson.sizes.scenario == "gossip"].set_index("nodes").bytes_per_s
+    expect(gossip[200] / gossip[50], between=(13, 17))
+    expect(gossip[200] / 1e6, about=0.98, within=0.02)
+
+
+def phi_or_timeout(lesson: SimpleNamespace) -> None:
+    z = -NormalDist().inv_cdf(1e-8)
+    expect(z, about=5.612, within=0.001)
+    expect(1 + z * 0.1, about=1.6, within=0.05)
+    expect(1 + z * 0.5, about=3.8, within=0.05)
+    expect(8 * math.log(10), about=18.42, within=0.01)
+
+    by = lesson.detectors.set_index("scenario")
+    expect(by.detection_s_mean["phi-normal"], about=1.07, within=0.05)
+    expect(by.false_positives_per_node_day["phi-normal"], about=450, within=12)
+    expect(by.false_positives_per_node_day["timeout"], about=5.4, within=1.2)
+    expect(by.detection_s_mean["phi-exponential"], about=18, within=0.2)
+    expect(lesson.fixed.set_index("timeout_s").false_positives_per_node_day[1.5], about=457, within=12)
+    expect(lesson.fixed.set_index("timeout_s").detection_s_mean[1.5], about=0.99, within=0.05)
+
+    rate = lesson.losses.set_index("loss").false_positives_per_node_day
+    expect(rate[0.02], about=1539, within=40)
+    expect(86_400 * 0.98 / rate[0.02], about=55, within=2)
+    expect(rate[0.1], about=312, within=20)
+    expect(1 / (86_400 * 1e-8 * 365), about=3.2, within=0.1)
+    expect(lesson.losses.per_heartbeat.max() / 1e-8, between=(1e6, 3e6))
+
+
+def pauses_and_partitions(lesson: SimpleNamespace) -> None:
+    expect(lesson.pauses_per_day, about=287, within=0.5)
+    expect(lesson.probability, about=0.141, within=0.001)
+    expect(lesson.probability * lesson.pauses_per_day, about=40.5, within=0.2)
+    expect(lesson.rate, about=41, within=2.5)
+
+    by = lesson.grid.set_index(["mean_s", "timeout_s"]).false_positives_per_node_day
+    expect(by[1, 3], about=25, within=3)
+    expect(by[1, 5], about=2.75, within=0.9)
+    expect(by[2, 5], about=32, within=3)
+    expect(by[2, 5] / by[1, 5], between=(8, 16))
+
+    by = lesson.log.set_index("timeout_s").false_positives_per_node_day
+    expect(by[1.0], about=82, within=5)
+    expect(by[0.6], about=by[1.0], within=5)
+    expect(by[1.7], about=0, within=0)
+    expect(0.5 + 1.18, about=1.68)
+
+    expect(lesson.monitor.false_positives.iloc[0], about=5629, within=250)
+    expect(lesson.monitor.false_positives.iloc[1], about=0, within=0)
+    expect(lesson.monitor.false_positives.iloc[2], about=0, within=0)
+    expect(lesson.monitor.false_positives.iloc[0] / 20 / 6, about=47, within=2)  # 20 runs with 6 pauses each
+    expect(2.5 + 1, about=3.5)
+
+    by = lesson.downtime.set_index(["rule", "column"]).per_run
+    expect(by["each node decides", "false_downtime_s"], about=288, within=3)
+    expect(by["each node decides", "split_brain_s"], about=57.6, within=0.5)
+    expect(by["quorum of three", "false_downtime_s"], about=115, within=2)
+    expect(by["quorum of three", "split_brain_s"], between=(0, 0.5))
+    expect(5 * 57.5, about=288, within=1)
+    expect(2 * 57.5, about=115, within=0.1)
+
+
+def choosing_a_timeout(lesson: SimpleNamespace) -> None:
+    expect(lesson.per_week(9.9 / 6, 6), about=1.1, within=0.05)
+    expect(lesson.per_week(1.4, 7), about=0.064, within=0.001)
+    expect(7 * 24 * 3600, about=604_800)
+    expect(9.9 / 7, about=1.41, within=0.01)
+
+    expect(lesson.chosen.interval_s, about=1)
+    expect(lesson.chosen.timeout_s, about=9)
+    expect(1.4 / lesson.chosen.interval_s, about=1.4)
+
+    expect(lesson.calculated, between=(lesson.low, lesson.high))
+
+
+def claims_checked(lesson: SimpleNamespace) -> None:
+    by = lesson.times.set_index("rule")["mean"]
+    expect(lesson.correct, about=1, within=0)
+    expect(len(lesson.times), about=12, within=0)
+    expect(by["three misses, interval 5 s"], about=12.6, within=0.15)
+    expect(by["Kubernetes node, grace period 40 s"], about=37.4, within=0.4)
+    expect(by["Kubernetes node, grace period 50 s (since 1.32)"], about=47.4, within=0.4)
+    expect(by["etcd lease of 10 s"], about=8.5, within=0.1)
+    expect(by["Elasticsearch, three checks of 10 s"], about=32.5, within=0.1)
+    expect(by["HDFS DataNode, 10 min 30 s"] / 60, about=13, within=0.3)
+    expect(630 / 60, about=10.5)
+    expect(by["Eureka instance, 90 s"], about=191, within=6)
+    expect(by["Cassandra, phi = 10 after 3 s"], about=23, within=0.3)
+
+    expect(lesson.traffic.calculated[0], about=4000, within=0)
+    expect(lesson.traffic.calculated[1], about=1000, within=0)
+    expect(lesson.traffic.calculated[2], about=99_000, within=0)
+    expect(lesson.traffic.calculated[3], about=124_750, within=0)
+    expect(lesson.traffic.calculated[4], about=250, within=2)
+
+    expect(lesson.rates.factor[0], about=5.5, within=0.5)
+    expect(lesson.rates.factor[1], about=150, within=40)
+    expect(lesson.rates.factor[2], about=22, within=8)
+    expect(lesson.rates.factor[3], about=4.3, within=0.7)
+    expect(lesson.rates.factor[4], between=(1e6, 3e6))
+
+    expect(lesson.systems.detection_s_mean.min(), about=0.77, within=0.02)
+    expect(lesson.systems.detection_s_mean.max() / 60, between=(12, 15))
+
+
+def answers(lesson: SimpleNamespace) -> None:
+    def rate(name: str) -> float:
+        return getattr(lesson, name).false_positives_per_node_day.item()
+
+    expect(lesson.every_second.detection_s_mean.item(), about=14.6, within=0.05)
+    expect(lesson.shorter.detection_s_mean.item(), about=10.0, within=0.1)
+    expect(lesson.scan.detection_s_mean.item(), about=40, within=1)
+    expect(lesson.scan.detection_s_max.item(), between=(48, 50.1))
+
+    expect(0.9 * 0.1**3 / (0.95 * 0.05**3), about=7.6, within=0.05)
+    expect(0.9 * 0.1**3 * 86_400, about=77.8, within=0.1)
+    expect(rate("more_loss"), about=77.8, within=4)
+    expect(0.9 * 0.1**5 * 86_400, about=0.78, within=0.01)
+    expect(rate("longer_timeout"), between=(0.4, 1.2))
+    expect(rate("pareto"), about=48, within=4)
+    expect(rate("log_normal"), about=2.2, within=0.7)
+    expect(rate("pareto") / rate("log_normal"), about=22, within=8)
+
+    expect(lesson.hierarchy, about=252, within=2)
+    expect(lesson.low_loss["pull"] / lesson.low_loss["centralized"], about=2.014, within=0.003)
+    expect(lesson.high_loss["swim"] / lesson.low_loss["swim"], about=1.93, within=0.1)
+    expect(lesson.high_loss["gossip"] / lesson.low_loss["gossip"], about=1, within=0.001)
+
+    expect(3 / math.log(10), about=1.3, within=0.005)
+    expect(10 * math.log(10), about=23.03, within=0.005)
+    expect((250 - 200) / 10, about=5)
+    expect(-math.log10(NormalDist().cdf(-5)), about=6.54, within=0.005)
+    expect(0.98 * 0.02**2 * 86_400, about=34, within=0.2)
+    expect(lesson.with_pause, between=(20, 90))
+
+    expect(math.e**3, about=20, within=0.1)
+    expect(rate("patient"), about=2, within=0.7)
+    expect(rate("no_catch_up"), about=67, within=4)
+    expect(lesson.short.wrong_opinions.item() / lesson.short.replications.item(), about=12, within=0.2)
+    expect(lesson.short.wrong_opinion_s_mean.item(), about=0.5, within=0.05)
+
+    expect(lesson.per_week(9.9 / 8, 8) * 52, about=0.19, within=0.01)
+    expect(lesson.per_week(1.4, 7) * 52, about=3.3, within=0.1)
+    expect(9.9 / 8, about=1.23, within=0.01)
+    expect(lesson.per_week(1.4, 7, nodes=2000), about=0.64, within=0.01)
+    expect(lesson.per_week(0.7, 7), about=0.13, within=0.005)
+    expect(lesson.fast.detection_s_p99.item(), between=(4.8, 5.0))
+
+    expect(lesson.swarm.detection_s_mean.item(), about=12.5, within=0.2)
+    expect(lesson.swarm.detection_s_max.item(), between=(15, 16.5))
+    expect(lesson.restarts.missed.item() / lesson.restarts.crashes.item(), about=0.47, within=0.06)
