@@ -1,6 +1,7 @@
 """Functions that all notebooks use: guesses and charts."""
 
 import math
+import warnings
 
 import altair as alt
 import pandas as pd
@@ -131,3 +132,6 @@ def theme():
 
 # Pictures work in any Jupyter, in a repository viewer, in print and without a network.
 alt.renderers.enable("png", ppi=144)
+
+# Some lessons only count false positives, so they need no crashes.
+warnings.filterwarnings("ignore", "this scenario has no faults")

@@ -3,7 +3,9 @@
 .ci/notebooks runs these tests. With SNAPSHOTS=overwrite, they store the new outputs.
 """
 
+import base64
 import inspect
+import io
 import os
 import re
 from collections.abc import Callable
@@ -15,6 +17,7 @@ import nbformat
 import pytest
 from nbclient import NotebookClient
 from nbformat import NotebookNode
+from PIL import Image
 
 HERE = Path(__file__).resolve().parent
 NOTEBOOKS = HERE.parents[1] / "notebooks"
@@ -31,16 +34,15 @@ def test_a_notebook_passes_its_checks_and_shows_what_it_computes(path: Path) -> 
     errors = [output for output in outputs(notebook) if output.output_type == "error" or output.get("name") == "stderr"]
     assert errors == [], "a chart that cannot be drawn does not make its cell fail"
     if os.environ.get("SNAPSHOTS") == "overwrite":
-        nbformat.write(notebook, path)
+        store(notebook, path)
     assert texts(read(path)) == texts(notebook), "to store the new outputs: SNAPSHOTS=overwrite .ci/notebooks"
 
 
 @each_notebook
 def test_a_repository_viewer_shows_the_charts_but_no_checks(path: Path) -> None:
     notebook = read(path)
-    pictures = [output for output in outputs(notebook) if "image/png" in output.get("data", {})]
     charts = [cell for cell in notebook.cells if cell.cell_type == "code" and "titled(" in cell.source]
-    assert len(pictures) == len(charts)
+    assert len(pictures(notebook)) == len(charts)
     assert not re.search(r"\b(expect|assert)\b", source(notebook, "code"))
 
 
@@ -69,6 +71,16 @@ def test_a_value_that_differs_from_the_text_fails(value: float) -> None:
 
 def read(path: Path) -> NotebookNode:
     return nbformat.read(path, as_version=4)
+
+
+def store(notebook: NotebookNode, path: Path) -> None:
+    """With 256 colours, the pictures need a tenth of the space."""
+    for output in pictures(notebook):
+        smaller = io.BytesIO()
+        picture = Image.open(io.BytesIO(base64.b64decode(output.data["image/png"])))
+        picture.convert("RGB").quantize().save(smaller, "png", optimize=True)
+        output.data["image/png"] = base64.b64encode(smaller.getvalue()).decode()
+    nbformat.write(notebook, path)
 
 
 def check_of(path: Path) -> Callable[[SimpleNamespace], None]:
@@ -102,6 +114,10 @@ def is_progress_bar(output: NotebookNode) -> bool:
 
 def outputs(notebook: NotebookNode) -> list[NotebookNode]:
     return [output for cell in notebook.cells for output in cell.get("outputs", [])]
+
+
+def pictures(notebook: NotebookNode) -> list[NotebookNode]:
+    return [output for output in outputs(notebook) if "image/png" in output.get("data", {})]
 
 
 def texts(notebook: NotebookNode) -> str:

@@ -35,16 +35,16 @@ GC_LOG = Path(__file__).parents[3] / "scenarios/measured/gc.log"
             "sweep small.toml --sweep network.loss=0,0.1 --precision 2%",
         ),
         (
-            lambda: hbsim.compare("small.toml", "pull", changes={"duration": "10m"}, nodes=30, out="out"),
-            "compare small.toml pull --set duration=10m --nodes 30",
+            lambda: hbsim.compare("small.toml", "first", changes={"network.loss": 0.1}, nodes=30, out="out"),
+            "compare small.toml first --set network.loss=0.1 --nodes 30",
         ),
         (
             lambda: hbsim.tune("kafka-consumer", detect="40s", false_positives="1/month", survive="9s", out="out"),
             "tune kafka-consumer --detect 40s --false-positives 1/month --survive 9s",
         ),
         (
-            lambda: hbsim.tune("kafka-consumer", messages="30/s", over={"topology.interval": "4s,5s"}, out="out"),
-            "tune kafka-consumer --messages 30/s --over topology.interval=4s,5s",
+            lambda: hbsim.tune("kafka-consumer", messages="50/s", over={"topology.interval": "4s,5s"}, out="out"),
+            "tune kafka-consumer --messages 50/s --over topology.interval=4s,5s",
         ),
     ],
     ids=lambda value: value.replace(str(GC_LOG), "gc.log") if isinstance(value, str) else "",
@@ -83,9 +83,9 @@ def test_results_can_be_pickled_and_what_is_made_of_them_is_a_plain_table() -> N
         assert type(derived) is pd.DataFrame
 
 
-@pytest.mark.parametrize(("goal", "is_missed"), [("< 40s", False), ("< 10ms", True)])
+@pytest.mark.parametrize(("goal", "is_missed"), [("< 40s", False), ("< 1s", True)])
 def test_a_missed_goal_is_a_result_and_not_an_error(goal: str, is_missed: bool) -> None:
-    results = hbsim.tune("kafka-consumer", detect=goal)
+    results = hbsim.tune("kafka-consumer", detect=goal, survive="5s")
     assert results.missed_goal == is_missed
     assert ("recommendation" in set(results.setting)) != is_missed
 
@@ -116,9 +116,10 @@ def test_errors_say_what_is_wrong(function: Callable[[], object], error: type[Ex
         function()
 
 
-def test_warnings_are_shown(capsys: pytest.CaptureFixture[str]) -> None:
-    hbsim.run("small.toml", {"detector.timeout": "1s"})
-    assert capsys.readouterr().err.startswith("warning: ")
+def test_a_warning_names_the_line_of_the_user() -> None:
+    with pytest.warns(UserWarning, match="^a timeout of 900ms is too short") as warnings:
+        hbsim.run("small.toml", {"detector.timeout": "900ms"})
+    assert [warning.filename for warning in warnings] == [__file__]
 
 
 def test_files_are_not_overwritten() -> None:

@@ -1,7 +1,6 @@
 """The Python code in the documents works."""
 
 import re
-import shlex
 import subprocess
 import sys
 from pathlib import Path
@@ -12,8 +11,12 @@ from support import command_line
 PROJECT = Path(__file__).parents[3]
 
 
+def read(document: str) -> str:
+    return (PROJECT / document).read_text(encoding="utf-8")
+
+
 def blocks(document: str, language: str) -> list[str]:
-    return re.findall(f"```{language}\n(.*?)```", (PROJECT / document).read_text(encoding="utf-8"), re.DOTALL)
+    return re.findall(f"```{language}\n(.*?)```", read(document), re.DOTALL)
 
 
 @pytest.mark.parametrize(
@@ -22,8 +25,8 @@ def blocks(document: str, language: str) -> list[str]:
 )
 def test_the_code_of_a_document_runs(document: str, result: str) -> None:
     Path("cluster.toml").write_text(blocks("README.md", "toml")[0])
-    [sweep] = [block for block in blocks("README.md", "") if block.startswith("$ hbsim sweep")]
-    command_line(*shlex.split(sweep.replace("\\\n", "").splitlines()[0])[2:])
+    sweep = read("README.md").replace("\\\n", "").split("$ hbsim sweep ")[1].splitlines()[0]
+    command_line("sweep", *sweep.split())
 
     Path("example.py").write_text("".join(blocks(document, "python")))
     subprocess.run([sys.executable, "example.py"], check=True)

@@ -4,7 +4,7 @@ import json
 import numbers
 import os
 from collections.abc import Iterable, Mapping
-from typing import TypedDict
+from typing import TypedDict, get_type_hints
 
 Path = str | os.PathLike[str]
 
@@ -40,7 +40,7 @@ class Options(ScenarioOptions, total=False):
 
 
 def check_names(options: Iterable[str], known: type[ScenarioOptions]) -> None:
-    names = sorted(known.__optional_keys__)
+    names = sorted(get_type_hints(known))
     for name in options:
         if name not in names:
             raise TypeError(

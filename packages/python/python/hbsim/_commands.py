@@ -142,7 +142,7 @@ def command(
     for scenario in scenarios:
         if not isinstance(scenario, str | os.PathLike):
             raise TypeError(f"expected the file or the name of a scenario, found {scenario!r}")
-    return [name, *map(os.fspath, scenarios), *scenario_arguments(changes, options)]
+    return [name, *(os.fspath(scenario) for scenario in scenarios), *scenario_arguments(changes, options)]
 
 
 def simulate(arguments: list[str], options: Options, main_table: str = "summary") -> Results:

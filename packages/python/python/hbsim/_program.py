@@ -6,6 +6,8 @@ import os
 import subprocess
 import sys
 import tempfile
+import traceback
+import warnings
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import NoReturn
@@ -14,6 +16,7 @@ from tqdm import tqdm
 
 MISSED_GOAL = 1
 PROGRESS = "progress: "
+WARNING = "warning: "
 ERROR = "error: "
 
 
@@ -87,7 +90,17 @@ def follow(stderr: Iterable[str], show_progress: bool) -> str:
                 error += line
             elif line.startswith(PROGRESS):
                 bar.update(100 * float(line.removeprefix(PROGRESS)) - bar.n)
+            elif line.startswith(WARNING):
+                bar.clear()
+                warn(line.removeprefix(WARNING).rstrip())
             else:
                 bar.clear()
                 sys.stderr.write(line)
     return error.removeprefix(ERROR).rstrip()
+
+
+def warn(text: str) -> None:
+    """Warns at the user's line that has called this package."""
+    frames = traceback.walk_stack(sys._getframe())
+    own_frames = sum(frame.f_globals.get("__package__") == __package__ for frame, _ in frames)
+    warnings.warn(text, stacklevel=own_frames + 1)

@@ -63,10 +63,7 @@ class Results(pd.DataFrame):
 def read_results(folder: Path, main_table: str, *, text: str, report: Page, missed_goal: bool) -> Results:
     # A digest that happens to have only digits is still not a number.
     types = {"scenario": str, "digest": str}
-    tables = {
-        file.stem: pd.read_csv(file, dtype=types, float_precision="round_trip", low_memory=False)
-        for file in sorted(folder.glob("*.csv"))
-    }
+    tables = {file.stem: pd.read_csv(file, dtype=types, low_memory=False) for file in sorted(folder.glob("*.csv"))}
     results = Results(tables[main_table].copy())
     results.text, results.report, results.missed_goal, results.tables = text, report, missed_goal, tables
     return results
