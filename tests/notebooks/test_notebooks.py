@@ -23,7 +23,6 @@ HERE = Path(__file__).resolve().parent
 NOTEBOOKS = HERE.parents[1] / "notebooks"
 # Numbers that need no check: small ones, and those in "99th percentile" and "100 %".
 SMALL, UNCHECKED = 20, {99, 100}
-PROGRESS_BAR = re.compile(r"\r([^\r\n]* left)? *")
 
 each_notebook = pytest.mark.parametrize("path", sorted(NOTEBOOKS.glob("*.ipynb")), ids=lambda path: path.stem)
 
@@ -98,18 +97,18 @@ def executed(path: Path) -> NotebookNode:
         check(types.SimpleNamespace(**globals()))
     """
     notebook.cells.append(nbformat.v4.new_code_cell(inspect.cleandoc(check)))
-    client = NotebookClient(notebook, timeout=300, record_timing=False)
+    client = NotebookClient(notebook, timeout=300, record_timing=False, coalesce_streams=True)
     client.execute(cwd=NOTEBOOKS)
     notebook.cells.pop()
     notebook.metadata = metadata
+    for output in outputs(notebook):
+        if output.output_type == "stream":
+            # Progress bars end with a carriage return.
+            output.text = re.sub(r".*\r", "", output.text)
     for cell in notebook.cells:
         if cell.cell_type == "code":
-            cell.outputs = [output for output in cell.outputs if not is_progress_bar(output)]
+            cell.outputs = [output for output in cell.outputs if output.get("text") != ""]
     return notebook
-
-
-def is_progress_bar(output: NotebookNode) -> bool:
-    return output.get("name") == "stderr" and PROGRESS_BAR.sub("", output.text) == ""
 
 
 def outputs(notebook: NotebookNode) -> list[NotebookNode]:

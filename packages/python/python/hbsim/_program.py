@@ -45,10 +45,12 @@ def program() -> str:
 
 def progress_bar(total: int, *, hidden: bool = False) -> "tqdm[NoReturn]":
     """A bar that only appears in terminals and notebooks, and only if the work takes a while."""
-    is_watched = "ipykernel" in sys.modules or sys.stderr.isatty()
+    is_notebook = "ipykernel" in sys.modules
     return tqdm(
         total=total,
-        disable=hidden or not is_watched,
+        disable=hidden or not (is_notebook or sys.stderr.isatty()),
+        # A notebook shows standard error in red, even after the bar is gone.
+        file=sys.stdout if is_notebook else sys.stderr,
         delay=0.5,
         leave=False,
         bar_format="{bar:24} {percentage:3.0f} %  {remaining} left",
