@@ -1,9 +1,9 @@
 """Installs hbsim and JupyterLab into the folder .environment beside this file, and opens the notebooks."""
 
 import argparse
-import contextlib
 import os
 import shutil
+import signal
 import subprocess
 import sys
 from pathlib import Path
@@ -24,8 +24,15 @@ def main() -> None:
     if arguments.wheel or arguments.install or not INSTALLED.exists():
         install(arguments.wheel)
     if not arguments.install:
-        with contextlib.suppress(KeyboardInterrupt):
-            sys.exit(subprocess.call([PYTHON, "-m", "jupyterlab"], cwd=NOTEBOOKS))
+        open_jupyterlab()
+
+
+def open_jupyterlab() -> None:
+    # JupyterLab gets Ctrl-C too, and asks before it ends.
+    signal.signal(signal.SIGINT, lambda *_: None)
+    # Its terminals find the program hbsim.
+    os.environ["PATH"] = f"{PYTHON.parent}{os.pathsep}{os.environ['PATH']}"
+    sys.exit(subprocess.call([PYTHON, "-m", "jupyterlab"], cwd=NOTEBOOKS))
 
 
 def install(wheel: Path | None) -> None:

@@ -52,8 +52,8 @@ jobs:
         with:
           name: dist
           path: dist
-      # The notes are the first section of the changelog.
-      - run: awk '/^## / { sections++; next } sections == 1' CHANGELOG.md > notes.md
+      # The notes are the section of this version in the changelog.
+      - run: awk -v version="${GITHUB_REF_NAME#v}" '/^## / { found = $2 == version; next } found' CHANGELOG.md > notes.md
       - run: gh release create "$GITHUB_REF_NAME" dist/* --verify-tag --notes-file notes.md
         env:
           GH_TOKEN: ${{ github.token }}

@@ -112,6 +112,12 @@ impl ExperimentOptions {
         })
     }
 
+    /// Only checks that the results of a job could be stored.
+    pub(super) fn check_folder(&self, job: &Job) -> Result<(), Error> {
+        let inputs: Vec<_> = job.experiment.request.scenarios().iter().flat_map(paths_of).collect();
+        self.store(job).map_or(Ok(()), |store| store.check(&inputs))
+    }
+
     fn store<'a>(&'a self, job: &'a Job) -> Option<Store<'a>> {
         Some(Store {
             experiment: &job.experiment,

@@ -31,7 +31,7 @@ pub(super) struct SweepArguments {
     /// Only simulate one part of the sweep, such as 3/16, and write it to DIR for hbsim merge
     #[arg(long, value_name = "I/N", requires = "out", conflicts_with = "report")]
     shard: Option<Shard>,
-    /// Only print the sweep with all its files as JSON, for hbsim shard
+    /// Only check DIR, and print the sweep with all its files as JSON, for hbsim shard
     #[arg(long, hide = true)]
     print_request: bool,
 }
@@ -46,6 +46,7 @@ pub(super) fn sweep(arguments: &SweepArguments) -> Result<Status, Error> {
     })?;
     let options = &arguments.options;
     if arguments.print_request {
+        options.check_folder(&job)?;
         return print(serde_json::to_string(&job.experiment.request).expect("a request is valid JSON"));
     }
     if arguments.dry_run {

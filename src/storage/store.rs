@@ -38,7 +38,13 @@ impl Store<'_> {
         name.push(".journal");
         execution.folder = Some(ResultsFolder::create(self.folder, inputs)?);
         self.open_journal(execution, &self.folder.with_file_name(name), Shard::ALL)?;
-        self.use_earlier_results(execution)
+        match self.earlier_runs()? {
+            // Finished results are not simulated again. A budget could even replace them by fewer runs.
+            Some(mut earlier) if self.resume || execution.budget.is_some() => {
+                execution.journal.import(&mut earlier)
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Opens only the file for the runs of a shard.
@@ -77,28 +83,31 @@ impl Store<'_> {
         Ok(())
     }
 
-    /// With `--resume`, finished results are not simulated again. The same holds with `--budget`, which could replace
-    /// them by fewer runs. Results of another experiment are only replaced with `--replace`.
-    fn use_earlier_results(&self, execution: &mut Execution) -> Result<(), Error> {
+    /// Only checks that the results could be written. `inputs` are the files and folders that the command reads.
+    pub(crate) fn check(&self, inputs: &[PathBuf]) -> Result<(), Error> {
+        ResultsFolder::create(self.folder, inputs)?;
+        self.earlier_runs().map(drop)
+    }
+
+    /// The runs in the folder, if they belong to this experiment. Those of another one are only replaced with `--replace`.
+    fn earlier_runs(&self) -> Result<Option<Journal>, Error> {
         let records = self.folder.join(RECORDS);
         if !records.is_file() {
-            return Ok(());
+            return Ok(None);
         }
-        let (difference, journal) = match Journal::read(&records) {
-            Ok(Some((there, _, journal))) => (self.experiment.difference(&there), Some(journal)),
-            _ => (Some("its records cannot be read".to_owned()), None),
+        let difference = match Journal::read(&records) {
+            Ok(Some((there, _, journal))) => match self.experiment.difference(&there) {
+                None => return Ok(Some(journal)),
+                Some(difference) => difference,
+            },
+            _ => "its records cannot be read".to_owned(),
         };
-        match (difference, journal) {
-            (Some(difference), _) if !self.replace => {
-                let reason = format!("it holds those of another experiment: {difference}");
-                Err(Error::system(format!("cannot write results to {}: {reason}", shown(self.folder)))
-                    .with_help("use another folder, or --replace"))
-            }
-            (None, Some(mut journal)) if self.resume || execution.budget.is_some() => {
-                execution.journal.import(&mut journal)
-            }
-            _ => Ok(()),
+        if self.replace {
+            return Ok(None);
         }
+        let reason = format!("it holds those of another experiment: {difference}");
+        Err(Error::system(format!("cannot write results to {}: {reason}", shown(self.folder)))
+            .with_help("use another folder, or --replace"))
     }
 
     /// Adds the runs and the manifest to the folder, and puts it in its place.

@@ -1,5 +1,6 @@
 """What several tests need."""
 
+import contextlib
 import subprocess
 import time
 from collections.abc import Callable
@@ -34,11 +35,12 @@ def wait_for(condition: Callable[[], T | None]) -> T:
     return result
 
 
-def simulation_of(pid: int | None) -> psutil.Process | None:
-    """A child of this process that is hbsim."""
+def simulation_of(pid: int | None, command: str) -> psutil.Process | None:
+    """A child of this process that runs a command of hbsim."""
     for child in psutil.Process(pid).children():
-        if not has_ended(child) and child.name() == "hbsim":
-            return child
+        with contextlib.suppress(psutil.NoSuchProcess):
+            if child.cmdline()[:2] == [program(), command]:
+                return child
     return None
 
 

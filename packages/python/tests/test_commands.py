@@ -55,7 +55,8 @@ def test_files_text_and_report_are_those_of_the_command_line(
     text = command_line(*command.split(), "--all-columns", "--out=expected", "--report=expected.html")
     results = function()
     assert files_in("out") == files_in("expected")
-    assert (results.text, str(results)) == (text, text.rstrip())
+    *lines, advice_on_options = text.splitlines()
+    assert str(results).splitlines() == lines and "--report" in advice_on_options
     assert results.report.html == Path("expected.html").read_text(encoding="utf-8")
     assert (results.detection_s_p99_low <= results.detection_s_p99).all()
 
@@ -83,6 +84,21 @@ def test_results_can_be_pickled_and_what_is_made_of_them_is_a_plain_table() -> N
         assert type(derived) is pd.DataFrame
 
 
+def test_results_that_were_changed_in_place_are_shown_as_they_are_now() -> None:
+    results = hbsim.run("small.toml")
+    results["mine"] = 1
+    assert "mine" in str(results) and "<th>mine</th>" in results._repr_html_()
+
+
+def test_names_can_begin_with_the_home_folder_or_a_dash(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (folder / "home").mkdir()
+    monkeypatch.setenv("HOME", str(folder / "home"))
+    (folder / "small.toml").rename("-my scenario.toml")
+    hbsim.run("-my scenario.toml", out="~/out").report.save("~/report.html")
+    hbsim.run("~/out/scenario.toml")
+    assert sorted(file.name for file in folder.iterdir()) == ["-my scenario.toml", "home"]
+
+
 @pytest.mark.parametrize(("goal", "is_missed"), [("< 40s", False), ("< 1s", True)])
 def test_a_missed_goal_is_a_result_and_not_an_error(goal: str, is_missed: bool) -> None:
     results = hbsim.tune("kafka-consumer", detect=goal, survive="5s")
@@ -108,7 +124,7 @@ def test_theory_explanations_and_systems() -> None:
         (lambda: hbsim.why("first", out="out"), TypeError, "`out` is not an option"),  # type: ignore[call-arg]
         (lambda: hbsim.run("first", "a=1"), TypeError, "expected keys with values"),  # type: ignore[arg-type]
         (lambda: hbsim.run("first", {"duration": None}), TypeError, "None cannot be a value"),
-        (lambda: hbsim.compare(["first", "pull"]), TypeError, "the name of a scenario"),  # type: ignore[arg-type]
+        (lambda: hbsim.compare(["first", "pull"]), TypeError, "a name or a path"),  # type: ignore[arg-type]
     ],
 )
 def test_errors_say_what_is_wrong(function: Callable[[], object], error: type[Exception], words: str) -> None:
@@ -124,7 +140,7 @@ def test_a_warning_names_the_line_of_the_user() -> None:
 
 def test_files_are_not_overwritten() -> None:
     results = hbsim.run("small.toml", out="out")
-    with pytest.raises(hbsim.Error, match="another experiment"):
+    with pytest.raises(hbsim.Error, match="(?s)another experiment.*replace=True"):
         hbsim.run("small.toml", seed=2, out="out")
     assert hbsim.run("small.toml", seed=2, out="out", replace=True).seed.item() == 2
 

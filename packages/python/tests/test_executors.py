@@ -31,7 +31,7 @@ def test_a_dask_worker_that_is_killed_halfway_changes_nothing(dask: Client) -> N
 
     def kill_the_worker_halfway() -> psutil.Process:
         wait_for(lambda: len(list(Path().glob("cluster.*.parts/*.part"))) >= 8)
-        simulation = wait_for(lambda: simulation_of(worker))
+        simulation = wait_for(lambda: simulation_of(worker, "shard"))
         # The shard cannot end before its worker does.
         simulation.suspend()
         psutil.Process(worker).kill()
@@ -90,9 +90,33 @@ def test_a_sweep_that_has_failed_continues_with_its_missing_shards() -> None:
     assert continued.equals(hbsim.sweep("small.toml", VALUES))
 
 
-def test_errors_are_found_before_any_task_is_sent(dask: Client) -> None:
-    with FailingExecutor(successes=0) as executor, pytest.raises(hbsim.Error, match="did you mean `interval`"):
-        hbsim.sweep("small.toml", {"topology.intervall": ["1s"]}, executor=executor)
+def test_a_shard_is_repeated_if_only_the_program_is_killed() -> None:
+    changes = {"duration": "12h"}
+    with ThreadPoolExecutor(1) as executor, ThreadPoolExecutor() as background:
+        killed = background.submit(lambda: wait_for(lambda: simulation_of(None, "shard")).kill())
+        results = hbsim.sweep("small.toml", VALUES, changes, executor=executor, shards=2)
+        killed.result()
+    assert results.equals(hbsim.sweep("small.toml", VALUES, changes))
+
+
+@pytest.mark.parametrize(
+    ("key", "out", "words"),
+    [
+        ("topology.intervall", "out", "did you mean `interval`"),
+        ("topology.interval", "earlier", "another experiment"),
+        ("topology.interval", "notes", "todo.txt"),
+        ("topology.interval", ".", "it has no name"),
+    ],
+)
+def test_errors_are_found_before_any_task_is_sent(key: str, out: str, words: str) -> None:
+    hbsim.run("small.toml", out="earlier")
+    Path("notes").mkdir()
+    Path("notes/todo.txt").touch()
+    with FailingExecutor(successes=0) as executor, pytest.raises(hbsim.Error, match=words):
+        hbsim.sweep("small.toml", {key: ["1s"]}, executor=executor, out=out)
     assert executor.tasks == 0
+
+
+def test_a_dask_client_is_not_an_executor(dask: Client) -> None:
     with pytest.raises(TypeError, match=r"client\.get_executor\(\)"):
         hbsim.sweep("small.toml", VALUES, executor=dask)  # type: ignore[arg-type]

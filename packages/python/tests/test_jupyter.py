@@ -29,7 +29,7 @@ class Kernel:
     def start_endless_simulation(self) -> psutil.Process:
         self.client.execute(ENDLESS, stop_on_error=False)
         assert re.search(r"\d+ % .* left", self.next("stream")["text"]), "a progress bar appears"
-        return wait_for(lambda: simulation_of(self.pid))
+        return wait_for(lambda: simulation_of(self.pid, "run"))
 
 
 @pytest.fixture

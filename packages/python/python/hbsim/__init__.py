@@ -8,10 +8,14 @@ Each function runs the command of the same name. A scenario is a TOML file or th
     results.plot(x="interval_s", y="detection_s_mean")
 """
 
+import importlib.metadata
+
 from ._arguments import Changes, Options, Scenario, ScenarioOptions
 from ._commands import compare, explain, play, run, sweep, systems, tune, why
 from ._program import Error
 from ._results import Page, Results
+
+__version__ = importlib.metadata.version("hbsim")
 
 __all__ = [
     "Changes",

@@ -1,10 +1,11 @@
 """Turns Python values into the arguments of the program."""
 
 import json
-import numbers
 import os
 from collections.abc import Iterable, Mapping
 from typing import TypedDict, get_type_hints
+
+import numpy as np
 
 Path = str | os.PathLike[str]
 
@@ -52,9 +53,9 @@ def check_names(options: Iterable[str], known: type[ScenarioOptions]) -> None:
 def scenario_arguments(changes: Changes | None, options: ScenarioOptions) -> list[str]:
     return [
         *assignments("--set", changes),
-        *option("--in", options.get("conditions")),
-        *option("--ping", options.get("ping")),
-        *option("--gc", options.get("gc")),
+        *file_option("--in", options.get("conditions")),
+        *file_option("--ping", options.get("ping")),
+        *file_option("--gc", options.get("gc")),
         *option("--nodes", options.get("nodes")),
         *option("--seed", options.get("seed")),
         *option("--replications", options.get("replications")),
@@ -63,10 +64,25 @@ def scenario_arguments(changes: Changes | None, options: ScenarioOptions) -> lis
 
 def option(name: str, value: object) -> list[str]:
     """The option once for each value, and not at all for `None`."""
+    return [f"{name}={value}" for value in each(value)]
+
+
+def file_option(name: str, files: object) -> list[str]:
+    return option(name, map(file_name, each(files)))
+
+
+def each(value: object) -> Iterable[object]:
     if value is None:
         return []
-    values = value if isinstance(value, Iterable) and not isinstance(value, str) else [value]
-    return [f"{name}={value}" for value in values]
+    return value if isinstance(value, Iterable) and not isinstance(value, str) else [value]
+
+
+def file_name(file: object) -> str:
+    """A name as the program needs it: `~` is the home folder, and a leading dash does not make it an option."""
+    if not isinstance(file, str | os.PathLike):
+        raise TypeError(f"expected a name or a path, found {file!r}")
+    name = os.path.expanduser(file)
+    return os.path.join(os.curdir, name) if name.startswith("-") else name
 
 
 def assignments(name: str, values: Changes | None) -> list[str]:
@@ -82,9 +98,11 @@ def toml(value: object) -> str:
     match value:
         case bool() | str():
             return json.dumps(value, ensure_ascii=False)
+        case np.generic():
+            return toml(value.item())
         case os.PathLike():
-            return toml(os.fspath(value))
-        case numbers.Real():
+            return toml(file_name(value))
+        case int() | float():
             return str(value)
         case Mapping():
             return "{" + ",".join(f"{toml(key)}={toml(inner)}" for key, inner in value.items()) + "}"

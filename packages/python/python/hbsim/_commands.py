@@ -2,7 +2,7 @@
 
 import io
 import json
-import os
+import re
 import shutil
 import tempfile
 from collections.abc import Iterable, Sequence
@@ -19,12 +19,16 @@ from ._arguments import (
     ScenarioOptions,
     assignments,
     check_names,
+    file_name,
     option,
     scenario_arguments,
 )
 from ._program import call
 from ._results import Page, Results, read_results
 from ._shards import parts_folder, simulate_shards
+
+# The last line of a text names options that only the command line has.
+ADVICE_ON_OPTIONS = re.compile(r"^.* with --report FILE\.html\.\n\Z", re.MULTILINE)
 
 
 def run(scenario: Scenario, changes: Changes | None = None, **options: Unpack[Options]) -> Results:
@@ -64,11 +68,12 @@ def sweep(
         raise TypeError("executor must be a concurrent.futures.Executor. For Dask, write client.get_executor()")
     if shards < 1:
         raise ValueError(f"shards is {shards}, but must be at least 1")
-    request = call([*arguments, "--print-request"]).text
     with tempfile.TemporaryDirectory(prefix="hbsim-") as scratch:
-        parts = parts_folder(Path(options.get("out") or Path(scratch, "results")), request, shards)
+        folder = results_folder(options, scratch)
+        request = call([*arguments, "--print-request", *folder_arguments(folder, options)]).text
+        parts = parts_folder(folder, request, shards)
         simulate_shards(executor, request, parts, count=shards, threads=options.get("threads") or 1)
-        results = collect(["merge", str(parts.absolute())], options)
+        results = collect(["merge", file_name(parts)], options)
         shutil.rmtree(parts)
     return results
 
@@ -139,10 +144,7 @@ def command(
 ) -> list[str]:
     """The arguments that all commands with scenarios have."""
     check_names(options, known)
-    for scenario in scenarios:
-        if not isinstance(scenario, str | os.PathLike):
-            raise TypeError(f"expected the file or the name of a scenario, found {scenario!r}")
-    return [name, *(os.fspath(scenario) for scenario in scenarios), *scenario_arguments(changes, options)]
+    return [name, *map(file_name, scenarios), *scenario_arguments(changes, options)]
 
 
 def simulate(arguments: list[str], options: Options, main_table: str = "summary") -> Results:
@@ -152,8 +154,16 @@ def simulate(arguments: list[str], options: Options, main_table: str = "summary"
 def collect(arguments: list[str], options: Options, main_table: str = "summary") -> Results:
     """Runs a command that writes a folder of results and a report, and reads both."""
     with tempfile.TemporaryDirectory(prefix="hbsim-") as scratch:
-        folder, report = Path(options.get("out") or Path(scratch, "results")), Path(scratch, "report.html")
-        replace = ["--replace"] if options.get("replace") else []
-        output = call([*arguments, "--all-columns", f"--out={folder}", f"--report={report}", *replace])
+        folder, report = results_folder(options, scratch), Path(scratch, "report.html")
+        output = call([*arguments, "--all-columns", f"--report={report}", *folder_arguments(folder, options)])
+        text = ADVICE_ON_OPTIONS.sub("", output.text)
         page = Page(report.read_text(encoding="utf-8"))
-        return read_results(folder, main_table, text=output.text, report=page, missed_goal=output.missed_goal)
+        return read_results(folder, main_table, text=text, report=page, missed_goal=output.missed_goal)
+
+
+def results_folder(options: Options, scratch: str) -> Path:
+    return Path(options.get("out") or Path(scratch, "results")).expanduser()
+
+
+def folder_arguments(folder: Path, options: Options) -> list[str]:
+    return [f"--out={folder}", *(["--replace"] if options.get("replace") else [])]

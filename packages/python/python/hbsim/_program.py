@@ -17,6 +17,7 @@ from tqdm import tqdm
 MISSED_GOAL = 1
 PROGRESS = "progress: "
 WARNING = "warning: "
+INTERRUPTED = "interrupted; "
 ERROR = "error: "
 
 
@@ -74,13 +75,23 @@ def call(arguments: Sequence[str], *, stdin: str = "", show_progress: bool = Tru
             try:
                 error = follow(process.stderr or [], show_progress)
             except BaseException:
-                process.terminate()
-                process.wait()
+                stop(process)
                 raise
         if process.returncode not in (0, MISSED_GOAL):
             raise Error(error or f"the program hbsim was stopped; its exit code is {process.returncode}")
         output_file.seek(0)
         return Output(output_file.read().decode(), missed_goal=process.returncode == MISSED_GOAL)
+
+
+def stop(process: "subprocess.Popen[str]") -> None:
+    """The program cleans up and ends when nobody reads its progress. On Windows, `terminate` would not let it."""
+    if process.stderr:
+        process.stderr.close()
+    try:
+        process.wait(timeout=1)
+    except subprocess.TimeoutExpired:
+        process.terminate()
+        process.wait()
 
 
 def follow(stderr: Iterable[str], show_progress: bool) -> str:
@@ -95,10 +106,10 @@ def follow(stderr: Iterable[str], show_progress: bool) -> str:
             elif line.startswith(WARNING):
                 bar.clear()
                 warn(line.removeprefix(WARNING).rstrip())
-            else:
+            elif not line.startswith(INTERRUPTED):
                 bar.clear()
                 sys.stderr.write(line)
-    return error.removeprefix(ERROR).rstrip()
+    return error.removeprefix(ERROR).rstrip().replace("or --replace", "or replace=True")
 
 
 def warn(text: str) -> None:

@@ -20,7 +20,7 @@ class Page:
     def save(self, path: str | os.PathLike[str]) -> None:
         """Writes the page to a new file."""
         try:
-            with Path(path).open("x", encoding="utf-8") as file:
+            with Path(path).expanduser().open("x", encoding="utf-8") as file:
                 file.write(self.html)
         except FileExistsError:
             raise Error(f"{path} already exists; delete it, or use another name") from None
@@ -38,7 +38,7 @@ class Results(pd.DataFrame):
     """A row for each setting, and a column for each metric. `METRIC_low` and `METRIC_high` are its 95 % interval.
 
     A notebook shows the report, and `print` the text of the command line. Any table that is made from this one, such as
-    `results.head()`, is a plain DataFrame.
+    `results.head()`, is a plain DataFrame. After a change in place, this one is shown as a plain table, too.
     """
 
     # pandas keeps these attributes apart from the columns.
@@ -54,10 +54,14 @@ class Results(pd.DataFrame):
     """All CSV files by name, such as `runs`, `detections` or `differences`."""
 
     def __repr__(self) -> str:
-        return self.text.rstrip()
+        return self.text.rstrip() if self._is_unchanged() else repr(pd.DataFrame(self))
 
     def _repr_html_(self) -> str:
-        return self.report._repr_html_()
+        shown = self.report if self._is_unchanged() else pd.DataFrame(self)
+        return shown._repr_html_()  # type: ignore[operator]
+
+    def _is_unchanged(self) -> bool:
+        return any(self.equals(table) for table in getattr(self, "tables", {}).values())
 
 
 def read_results(folder: Path, main_table: str, *, text: str, report: Page, missed_goal: bool) -> Results:
