@@ -20,7 +20,12 @@ def reveal(guess, answer, unit=""):
     Your guess: 15.1 s. Answer: 12.6 s. You are off by a factor of 1.2.
     >>> reveal(12.5, 12.61, "s")
     Your guess: 12.5 s. Answer: 12.6 s. Correct!
+    >>> reveal("12s", 12.61, "s")
+    Write your guess as a number, without quotes and without a unit.
     """
+    if isinstance(guess, str):
+        print("Write your guess as a number, without quotes and without a unit.")
+        return
     unit = f" {unit}" if unit else ""
     answer_text = f"Answer: {short(answer)}{unit}."
     if guess is None:

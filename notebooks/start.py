@@ -17,22 +17,22 @@ OLDEST_PYTHON = (3, 11)
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser(description=__doc__, epilog="Other options go to JupyterLab, such as --port=8899.")
     parser.add_argument("wheel", nargs="?", type=Path, help="a wheel of hbsim; without one, Rust builds it")
     parser.add_argument("--install", action="store_true", help="only install or update, and do not open JupyterLab")
-    arguments = parser.parse_args()
+    arguments, other_options = parser.parse_known_args()
     if arguments.wheel or arguments.install or not INSTALLED.exists():
         install(arguments.wheel)
     if not arguments.install:
-        open_jupyterlab()
+        open_jupyterlab(other_options)
 
 
-def open_jupyterlab() -> None:
+def open_jupyterlab(options: list[str]) -> None:
     # JupyterLab gets Ctrl-C too, and asks before it ends.
     signal.signal(signal.SIGINT, lambda *_: None)
     # Its terminals find the program hbsim.
     os.environ["PATH"] = f"{PYTHON.parent}{os.pathsep}{os.environ['PATH']}"
-    sys.exit(subprocess.call([PYTHON, "-m", "jupyterlab"], cwd=NOTEBOOKS))
+    sys.exit(subprocess.call([PYTHON, "-m", "jupyterlab", *options], cwd=NOTEBOOKS))
 
 
 def install(wheel: Path | None) -> None:

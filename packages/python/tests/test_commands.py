@@ -116,6 +116,7 @@ def test_theory_explanations_and_systems() -> None:
     ("function", "error", "words"),
     [
         (lambda: hbsim.run("first", {"detector.mises": 2}), hbsim.Error, "(?s)^`mises` is not a key.*mean `misses`"),
+        (lambda: hbsim.run("seed = 1\ncluster.nodes = 5"), ValueError, "Write it to a file"),
         (lambda: hbsim.run("frist"), hbsim.Error, "first"),
         (lambda: hbsim.run("first", nodes=3), hbsim.Error, r"(?s)--> first:\d+:\d+.*\^\^\^"),
         (lambda: hbsim.run("first", nodes=-1), hbsim.Error, "--nodes"),

@@ -82,6 +82,8 @@ def file_name(file: object) -> str:
     if not isinstance(file, str | os.PathLike):
         raise TypeError(f"expected a name or a path, found {file!r}")
     name = os.path.expanduser(file)
+    if "\n" in name:
+        raise ValueError("expected a name or a path, found a text. Write it to a file, such as my.toml")
     return os.path.join(os.curdir, name) if name.startswith("-") else name
 
 
