@@ -18,7 +18,9 @@ pub(super) fn man(mut all: Command) -> Result<Status, Error> {
     let commands =
         all.get_subcommands().filter(|command| command.get_name() != "help" && !command.is_hide_set());
     for page in std::iter::once(&all).chain(commands) {
-        clap_mangen::Man::new(page.clone()).render(&mut text)?;
+        clap_mangen::Man::new(page.clone())
+            .source(concat!("hbsim ", env!("CARGO_PKG_VERSION")))
+            .render(&mut text)?;
     }
     print(String::from_utf8_lossy(&text))
 }

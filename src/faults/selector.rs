@@ -321,9 +321,11 @@ fn random(share: &str, value: &Value, cluster: Cluster, position: &ValuePosition
             format!("`random:{share}` is neither a number nor a percentage"),
             "write \"random:5\" or \"random:2%\"",
         ),
-        Some(count) if count > members => {
-            position.report(value, format!("{count} nodes are more than the {members} in the cluster"))
-        }
+        Some(count) if count > members => position.report_with_help(
+            value,
+            format!("{count} nodes are more than the {members} in the cluster"),
+            format!("use a cluster of at least {count} nodes, or choose fewer for this fault, such as \"random:10%\""),
+        ),
         count => count,
     }
 }
