@@ -246,7 +246,10 @@ fn shared_traffic_gives_the_same_results_for_the_built_in_and_rich_scenarios() {
         if let Some(first) = scenarios.first()
             && !first.topology_properties().reacts_to_verdicts
         {
-            by_topology.entry(first.topology.kind()).or_default().compare(name, scenarios);
+            match restarts_nodes(first) {
+                true => assert!(!first.shares_traffic_with(first), "{name}"),
+                false => by_topology.entry(first.topology.kind()).or_default().compare(name, scenarios),
+            }
         }
     }
     let kinds: Vec<&str> = by_topology.keys().copied().collect();
@@ -254,6 +257,13 @@ fn shared_traffic_gives_the_same_results_for_the_built_in_and_rich_scenarios() {
     for (kind, totals) in by_topology {
         assert!(totals.runs >= 10 && totals.detected > 0 && totals.wrong_opinions > 0, "{kind}");
     }
+}
+
+/// Whether a verdict restarts or fences a node, which then sends other messages.
+fn restarts_nodes(scenario: &Scenario) -> bool {
+    let keys: toml::Table =
+        scenario.to_resolved_toml().expect("it can be written").parse().expect("it is TOML");
+    keys.get("actions").is_some_and(|actions| actions.get("restart").or(actions.get("fence")).is_some())
 }
 
 #[test]
