@@ -3,7 +3,7 @@
 import "../../../src/report/assets/page.css";
 import "./style.css";
 import { render } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { quick } from "./engine/engine";
 import { useAnswer } from "./engine/hooks";
 import type { Description } from "./engine/types";
@@ -56,7 +56,8 @@ function Page() {
   }, []);
 
   const hash = writeLink({ ...link, engine: link.engine || revision });
-  useEffect(() => {
+  // A plain effect only runs after the next paint. A click before that would write the previous address.
+  useLayoutEffect(() => {
     const write = () => history.replaceState(null, "", hash);
     const timer = setTimeout(write, ADDRESS_DELAY_MS);
     // The button Back must find the latest edit, even if a link is followed at once.
