@@ -1,6 +1,7 @@
 """The functions give the results of the command line as DataFrames."""
 
 import pickle
+import tomllib
 from collections.abc import Callable
 from pathlib import Path
 
@@ -12,6 +13,7 @@ from support import command_line, files_in
 import hbsim
 
 GC_LOG = Path(__file__).parents[3] / "scenarios/measured/gc.log"
+PING_LOG = GC_LOG.with_name("ping.log")
 
 
 @pytest.mark.parametrize(
@@ -19,7 +21,7 @@ GC_LOG = Path(__file__).parents[3] / "scenarios/measured/gc.log"
     [
         (lambda: hbsim.run("small.toml", out="out"), "run small.toml"),
         (
-            lambda: hbsim.run(Path("small.toml"), nodes=9, seed=7, replications=3, threads=1, out=Path("out")),
+            lambda: hbsim.run(Path("small.toml"), nodes=9, seed=7, replications=3, out=Path("out")),
             "run small.toml --nodes 9 --seed 7 --replications 3",
         ),
         (
@@ -27,8 +29,8 @@ GC_LOG = Path(__file__).parents[3] / "scenarios/measured/gc.log"
             'run small.toml --set detector={"kind"="misses","misses"=2}',
         ),
         (
-            lambda: hbsim.run("small.toml", conditions="quiet", gc=GC_LOG, out="out"),
-            f"run small.toml --in quiet --gc {GC_LOG}",
+            lambda: hbsim.run("small.toml", conditions="quiet", gc=GC_LOG, ping=[PING_LOG], out="out"),
+            f"run small.toml --in quiet --gc {GC_LOG} --ping {PING_LOG}",
         ),
         (
             lambda: hbsim.sweep("small.toml", {"network.loss": "0,0.1"}, precision="2%", out="out"),
@@ -47,7 +49,7 @@ GC_LOG = Path(__file__).parents[3] / "scenarios/measured/gc.log"
             "tune kafka-consumer --messages 50/s --over topology.interval=4s,5s",
         ),
     ],
-    ids=lambda value: value.replace(str(GC_LOG), "gc.log") if isinstance(value, str) else "",
+    ids=lambda value: value.replace(str(GC_LOG.parent), "") if isinstance(value, str) else "",
 )
 def test_files_text_and_report_are_those_of_the_command_line(
     function: Callable[[], hbsim.Results], command: str
@@ -75,6 +77,15 @@ def test_results_have_all_tables_and_leave_no_files(folder: Path) -> None:
     assert len(results.tables["runs"]) == 10
     assert results.tables["detections"].query("observers == 'acting'").shape[0] == results.crashes.item()
     assert [file.name for file in folder.iterdir()] == ["small.toml"]
+
+
+def test_a_call_uses_the_given_threads_and_does_not_repeat_finished_runs() -> None:
+    manifest = Path("out/manifest.toml")
+    hbsim.sweep("small.toml", threads=3, out="out")
+    first = tomllib.loads(manifest.read_text())
+    assert first["threads"] == 3 and first["events"] > 0
+    hbsim.sweep("small.toml", out="out")
+    assert tomllib.loads(manifest.read_text())["events"] == 0
 
 
 def test_results_can_be_pickled_and_what_is_made_of_them_is_a_plain_table() -> None:

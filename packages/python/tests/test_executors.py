@@ -91,11 +91,17 @@ def test_a_sweep_that_has_failed_continues_with_its_missing_shards() -> None:
 
 
 def test_a_shard_is_repeated_if_only_the_program_is_killed() -> None:
+    def kill_a_shard() -> list[str]:
+        simulation = wait_for(lambda: simulation_of(None, "shard"))
+        arguments = simulation.cmdline()
+        simulation.kill()
+        return arguments
+
     changes = {"duration": "12h"}
     with ThreadPoolExecutor(1) as executor, ThreadPoolExecutor() as background:
-        killed = background.submit(lambda: wait_for(lambda: simulation_of(None, "shard")).kill())
-        results = hbsim.sweep("small.toml", VALUES, changes, executor=executor, shards=2)
-        killed.result()
+        arguments = background.submit(kill_a_shard)
+        results = hbsim.sweep("small.toml", VALUES, changes, executor=executor, shards=2, threads=2)
+    assert {"1/2", "--threads=2"} <= set(arguments.result())
     assert results.equals(hbsim.sweep("small.toml", VALUES, changes))
 
 

@@ -7,9 +7,9 @@ from typing import TypedDict, get_type_hints
 
 import numpy as np
 
-Path = str | os.PathLike[str]
+FileName = str | os.PathLike[str]
 
-Scenario = Path
+Scenario = FileName
 """A TOML file, or the name of a built-in scenario or real system."""
 
 Changes = Mapping[str, object]
@@ -19,11 +19,11 @@ Changes = Mapping[str, object]
 class ScenarioOptions(TypedDict, total=False):
     """Options that change a scenario."""
 
-    conditions: Path
+    conditions: FileName
     """How network and processes behave: quiet, rack, zone, busy, wan, or a file of `hbsim measure`."""
-    ping: Path | Iterable[Path]
+    ping: FileName | Iterable[FileName]
     """Logs of `ping`."""
-    gc: Path | Iterable[Path]
+    gc: FileName | Iterable[FileName]
     """Garbage collection logs."""
     nodes: int
     seed: int
@@ -34,7 +34,7 @@ class Options(ScenarioOptions, total=False):
     """Options of `run`, `sweep`, `compare` and `tune`."""
 
     threads: int
-    out: Path
+    out: FileName
     """A folder for the CSV files. An interrupted call with the same folder continues where it has stopped."""
     replace: bool
     """Whether to replace the results of another experiment in `out`."""
