@@ -23,6 +23,7 @@ mod session;
 mod shard;
 mod show;
 mod signals;
+pub(crate) mod storage;
 mod sweep;
 mod trace;
 mod tune;
@@ -34,7 +35,7 @@ use std::process::ExitCode;
 
 use clap::{Arg, CommandFactory, FromArgMatches, Parser, Subcommand};
 
-use crate::error::{Error, ErrorKind};
+use crate::base::error::{Error, ErrorKind};
 use printing::{Status, print_to_stderr};
 
 /// Simulates heartbeats: how fast does your cluster notice a dead node, and how often is it wrong?

@@ -39,8 +39,8 @@ pub use session::Session;
 pub use simulation::Simulation;
 pub(crate) use trace::{TraceFormat, TraceRequest, TracedNodes, trace};
 
-use crate::error::Error;
-use crate::report::Report;
+use crate::answers::formats::Report;
+use crate::base::error::Error;
 
 impl Session {
     /// Answers a request. Each kind of [`Request`] has an example.

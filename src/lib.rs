@@ -64,45 +64,29 @@
     allow(dead_code, unused_imports, reason = "only the command line stores results and writes traces")
 )]
 
+mod analysis;
+mod answers;
+mod base;
 #[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod cli;
-mod clients;
 mod commands;
-mod config;
-mod detectors;
 mod engine;
-mod error;
-mod faults;
-mod files;
 #[doc(hidden)]
 pub mod internals;
-mod latencies;
-mod logs;
-mod metrics;
-mod output;
-mod report;
-mod runner;
-mod scenario;
-mod statistics;
-mod storage;
-mod sweep;
-mod theory;
-mod topologies;
-mod tuning;
-mod units;
+mod model;
 
-use config::{family, kinds, table};
+use base::config::{family, kinds, table};
 
+pub use analysis::runner::PrecisionGoal;
+pub use analysis::tuning::{DetectionGoal, FalsePositivesGoal, MessagesGoal};
+pub use answers::Summary;
+pub use answers::formats::{Remark, Report};
+pub use base::config::{Assignment, InputFile};
+pub use base::error::{Diagnostic, Error, ErrorKind};
+pub use base::statistics::{Estimate, Interval};
+pub use base::units::time::{Span, Time};
 pub use commands::{ConditionsInput, Request, ScenarioInput, Session, Simulation};
-pub use config::{Assignment, InputFile};
 pub use engine::control::Progress;
-pub use engine::traits::{Detector, HeartbeatArrival};
-pub use error::{Diagnostic, Error, ErrorKind};
-pub use metrics::Metric;
-pub use output::Summary;
-pub use report::{Remark, Report};
-pub use runner::PrecisionGoal;
-pub use statistics::{Estimate, Interval};
-pub use tuning::{DetectionGoal, FalsePositivesGoal, MessagesGoal};
-pub use units::time::{Span, Time};
+pub use engine::protocol::{Detector, HeartbeatArrival};
+pub use model::metrics::Metric;

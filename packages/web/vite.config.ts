@@ -7,7 +7,7 @@ import { defineConfig, type Plugin } from "vite";
 import { viteSingleFile } from "vite-plugin-singlefile";
 
 const here = (path: string) => resolve(import.meta.dirname, path);
-const REPORT_ASSETS = here("../../src/report/assets");
+const REPORT_ASSETS = here("../../src/answers/formats/assets");
 
 /** The modules that `src/modules.d.ts` describes. */
 const MODULES: Record<string, () => string> = {

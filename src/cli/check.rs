@@ -5,8 +5,8 @@ use clap::Args;
 use super::inputs::ScenarioArguments;
 use super::printing::{Status, print_cost};
 use super::session::Resources;
+use crate::base::error::Error;
 use crate::commands;
-use crate::error::Error;
 
 #[derive(Debug, Args)]
 pub(super) struct CheckArguments {

@@ -7,11 +7,11 @@ use clap::Args;
 use super::experiment::ExperimentOptions;
 use super::inputs::{Overrides, read_scenario};
 use super::printing::Status;
+use crate::base::error::{Error, printable};
+use crate::base::files::ResultsFolder;
+use crate::cli::storage::StoredResults;
 use crate::commands::{Job, Request};
-use crate::error::{Error, printable};
-use crate::files::ResultsFolder;
-use crate::scenario::built_in;
-use crate::storage::StoredResults;
+use crate::model::scenario::built_in;
 
 #[derive(Debug, Args)]
 pub(super) struct CompareArguments {

@@ -11,13 +11,13 @@ use clap::Args;
 use super::inputs::{parse_time, paths_of};
 use super::printing::{OutputFormat, Status, print, print_to_stderr, print_warnings, stdout};
 use super::session::{Resources, with_progress};
+use crate::analysis::runner::Shard;
+use crate::answers::formats::{DataFormat, Report};
+use crate::base::error::Error;
+use crate::base::files::{OutputFile, shown};
+use crate::base::units::time::Span;
+use crate::cli::storage::Store;
 use crate::commands::{Budget, Detail, Execution, Job, Session};
-use crate::error::Error;
-use crate::files::{OutputFile, shown};
-use crate::report::{DataFormat, Report};
-use crate::runner::Shard;
-use crate::storage::Store;
-use crate::units::time::Span;
 
 /// Each HTML report contains this text.
 pub(super) const REPORT_SIGNATURE: &str = "<meta name=\"generator\" content=\"hbsim\">";

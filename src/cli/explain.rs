@@ -5,8 +5,8 @@ use clap::Args;
 use super::inputs::ScenarioArguments;
 use super::printing::{ExplanationFormat, Status};
 use super::session::{Resources, with_progress};
+use crate::base::error::Error;
 use crate::commands::Request;
-use crate::error::Error;
 
 #[derive(Debug, Args)]
 pub(super) struct ExplainArguments {

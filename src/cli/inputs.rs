@@ -7,13 +7,13 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use flate2::bufread::MultiGzDecoder;
 
+use crate::base::config::{Assignment, Document, InputFile};
+use crate::base::error::{Error, printable};
+use crate::base::files::file_error;
+use crate::base::units::time::Span;
 use crate::commands::{ConditionsInput, STANDARD_INPUT, ScenarioInput};
-use crate::config::{Assignment, Document, InputFile};
-use crate::error::{Error, printable};
-use crate::files::file_error;
-use crate::logs::decode;
-use crate::scenario::built_in::presets_of;
-use crate::units::time::Span;
+use crate::model::logs::decode;
+use crate::model::scenario::built_in::presets_of;
 
 /// The maximum size of the logs of one kind: months of pings.
 const MAX_LOG_BYTES: u64 = 512 << 20;

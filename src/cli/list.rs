@@ -4,9 +4,9 @@ use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser};
 
 use super::printing::{OutputFormat, Status, print};
+use crate::base::error::Error;
 use crate::commands::{Request, Session, list_all, list_presets, list_scenarios, list_sweeps};
-use crate::error::Error;
-use crate::scenario::built_in::{BuiltIn, SYSTEMS};
+use crate::model::scenario::built_in::{BuiltIn, SYSTEMS};
 
 #[derive(Debug, Args)]
 pub(super) struct ListArguments {

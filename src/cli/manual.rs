@@ -3,7 +3,7 @@
 use clap::Command;
 
 use super::printing::{Status, print};
-use crate::error::Error;
+use crate::base::error::Error;
 
 pub(super) fn completions(mut all: Command, shell: clap_complete::Shell) -> Result<Status, Error> {
     let mut text = Vec::new();

@@ -6,9 +6,9 @@ use clap::{ArgGroup, Args};
 
 use super::inputs::{LogFiles, read_conditions};
 use super::printing::{Status, print, print_to_stderr};
+use crate::base::error::Error;
+use crate::base::files::create_new;
 use crate::commands::{Request, Session};
-use crate::error::Error;
-use crate::files::create_new;
 
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("log").args(["ping", "gc"]).required(true).multiple(true))]

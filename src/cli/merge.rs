@@ -7,9 +7,9 @@ use clap::Args;
 use super::experiment::{ExperimentOptions, OutputOptions};
 use super::printing::{Status, print_to_stderr};
 use super::session::Resources;
+use crate::base::error::Error;
+use crate::cli::storage::Parts;
 use crate::commands::Job;
-use crate::error::Error;
-use crate::storage::Parts;
 
 #[derive(Debug, Args)]
 pub(super) struct MergeArguments {

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use clap::Args;
 
 use super::printing::{Status, print, print_to_stderr};
-use crate::error::Error;
-use crate::files::create_new;
+use crate::base::error::Error;
+use crate::base::files::create_new;
 
 /// The scenario that `hbsim new` writes.
 const SCENARIO_TEMPLATE: &str = include_str!("starter.toml");

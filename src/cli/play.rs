@@ -7,10 +7,10 @@ use clap::Args;
 
 use super::inputs::{Overrides, read_scenario};
 use super::printing::{Status, output_target, print, print_to_stderr};
+use crate::base::config::InputFile;
+use crate::base::error::Error;
+use crate::base::files::file_error;
 use crate::commands::{ConditionsInput, ScenarioInput};
-use crate::config::InputFile;
-use crate::error::Error;
-use crate::files::file_error;
 
 /// The page, or nothing. See `build.rs`.
 const EMBEDDED_PAGE: &str = include_str!(concat!(env!("OUT_DIR"), "/playground.html"));

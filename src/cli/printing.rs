@@ -6,10 +6,10 @@ use std::path::Path;
 
 use clap::ValueEnum;
 
+use crate::answers::formats::Report;
+use crate::base::error::Error;
+use crate::base::files::OutputFile;
 use crate::commands::CostEstimate;
-use crate::error::Error;
-use crate::files::OutputFile;
-use crate::report::Report;
 
 /// How a command has ended without an error.
 pub(super) enum Status {

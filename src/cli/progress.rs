@@ -9,8 +9,8 @@ use std::time::Duration;
 use indicatif::{ProgressBar, ProgressStyle};
 
 use super::printing::print_to_stderr;
+use crate::base::units::numbers::rough_duration;
 use crate::engine::control::Progress;
-use crate::units::numbers::rough_duration;
 
 /// The bar appears after this time, so that short simulations show none.
 const SHOW_BAR_AFTER: Duration = Duration::from_millis(500);

@@ -7,9 +7,9 @@ use clap::Args;
 use super::experiment::{REPORT_HELP, REPORT_SIGNATURE};
 use super::printing::{Status, output_target};
 use super::session::with_progress;
+use crate::base::error::Error;
+use crate::cli::storage::StoredResults;
 use crate::commands::Session;
-use crate::error::Error;
-use crate::storage::StoredResults;
 
 #[derive(Debug, Args)]
 pub(super) struct ReportArguments {

@@ -5,8 +5,8 @@ use clap::Args;
 use super::experiment::ExperimentOptions;
 use super::inputs::ScenarioArguments;
 use super::printing::Status;
+use crate::base::error::Error;
 use crate::commands::{Job, Request};
-use crate::error::Error;
 
 #[derive(Debug, Args)]
 pub(super) struct RunArguments {

@@ -3,8 +3,8 @@
 use clap::{Args, ValueEnum};
 
 use super::printing::{Status, print};
-use crate::error::Error;
-use crate::scenario::{conditions_schema, scenario_schema};
+use crate::base::error::Error;
+use crate::model::scenario::{conditions_schema, scenario_schema};
 
 #[derive(Debug, Args)]
 pub(super) struct SchemaArguments {

@@ -6,9 +6,9 @@ use clap::Args;
 
 use super::experiment::ExperimentOptions;
 use super::printing::Status;
+use crate::analysis::runner::Shard;
+use crate::base::error::Error;
 use crate::commands::Job;
-use crate::error::Error;
-use crate::runner::Shard;
 
 #[derive(Debug, Args)]
 pub(super) struct ShardArguments {

@@ -6,8 +6,8 @@ use clap::Args;
 
 use super::inputs::ScenarioArguments;
 use super::printing::{Status, print};
-use crate::error::Error;
-use crate::scenario::built_in;
+use crate::base::error::Error;
+use crate::model::scenario::built_in;
 
 #[derive(Debug, Args)]
 pub(super) struct ShowArguments {

@@ -5,10 +5,10 @@ use clap::Args;
 use super::experiment::ExperimentOptions;
 use super::inputs::ScenarioArguments;
 use super::printing::{Status, print, print_cost};
+use crate::analysis::runner::{PrecisionGoal, Shard};
+use crate::base::config::Assignment;
+use crate::base::error::Error;
 use crate::commands::{Job, Request};
-use crate::config::Assignment;
-use crate::error::Error;
-use crate::runner::{PrecisionGoal, Shard};
 
 #[derive(Debug, Args)]
 pub(super) struct SweepArguments {

@@ -7,9 +7,9 @@ use clap::Args;
 use super::inputs::{ScenarioArguments, parse_time};
 use super::printing::{Status, output_target, print_to_stderr};
 use super::session::with_progress;
+use crate::base::error::Error;
+use crate::base::units::time::Span;
 use crate::commands::{self, Session, TraceFormat, TraceRequest, TracedNodes};
-use crate::error::Error;
-use crate::units::time::Span;
 
 #[derive(Debug, Args)]
 pub(super) struct TraceArguments {

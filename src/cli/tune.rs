@@ -5,12 +5,12 @@ use clap::Args;
 use super::experiment::ExperimentOptions;
 use super::inputs::{ScenarioArguments, parse_time};
 use super::printing::Status;
+use crate::analysis::tuning::{DetectionGoal, FalsePositivesGoal, MessagesGoal};
+use crate::base::config::Assignment;
+use crate::base::error::Error;
+use crate::base::units::time::Span;
 use crate::commands::{Job, Request};
-use crate::config::Assignment;
-use crate::error::Error;
-use crate::sweep::split_axes;
-use crate::tuning::{DetectionGoal, FalsePositivesGoal, MessagesGoal};
-use crate::units::time::Span;
+use crate::model::sweep::split_axes;
 
 // The answer of `tune` always has all details and columns.
 #[derive(Debug, Args)]

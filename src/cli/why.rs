@@ -5,8 +5,8 @@ use clap::Args;
 use super::inputs::ScenarioArguments;
 use super::printing::{ExplanationFormat, Status};
 use super::session::with_progress;
+use crate::base::error::Error;
 use crate::commands::{Request, Session};
-use crate::error::Error;
 
 #[derive(Debug, Args)]
 pub(super) struct WhyArguments {

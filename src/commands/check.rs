@@ -1,13 +1,13 @@
 //! `check` and the dry run of a sweep: what a simulation would cost.
 
 use super::{ScenarioInput, Session};
-use crate::engine::cluster::Cluster;
-use crate::error::Error;
-use crate::faults::FaultConfig;
-use crate::output::predicted_detection;
-use crate::report::{Block, DataTable, Report, ReportTable};
-use crate::runner::Plan;
-use crate::units::numbers::{format_bytes, format_number, precise_number, rough_duration};
+use crate::analysis::runner::Plan;
+use crate::answers::formats::{Block, DataTable, Report, ReportTable};
+use crate::answers::predicted_detection;
+use crate::base::error::Error;
+use crate::base::units::numbers::{format_bytes, format_number, precise_number, rough_duration};
+use crate::engine::protocol::cluster::Cluster;
+use crate::model::faults::FaultConfig;
 
 /// The cost of a simulation, and why it is too high, if it is.
 pub(crate) struct CostEstimate {

@@ -1,11 +1,11 @@
 //! `compare`: simulates several scenarios and compares each with the first.
 
 use super::{Execution, ScenarioInput};
-use crate::error::Error;
-use crate::output::{ComparedScenario, comparison_report, differences_table};
-use crate::report::Report;
-use crate::runner::{CellResult, Plan, Runner};
-use crate::scenario::Scenario;
+use crate::analysis::runner::{CellResult, Plan, Runner};
+use crate::answers::formats::Report;
+use crate::answers::{ComparedScenario, comparison_report, differences_table};
+use crate::base::error::Error;
+use crate::model::scenario::Scenario;
 
 pub(super) struct CompareJob {
     scenarios: Vec<Scenario>,

@@ -6,14 +6,14 @@ use std::io;
 use serde::Serialize;
 
 use super::{ScenarioInput, Session};
-use crate::config::{Assignment, ValueKind};
+use crate::analysis::runner::Plan;
+use crate::answers::formats::Report;
+use crate::base::config::{Assignment, ValueKind};
+use crate::base::error::Error;
+use crate::base::units::time::Span;
 use crate::engine::ENGINE_REVISION;
-use crate::error::Error;
-use crate::report::Report;
-use crate::runner::Plan;
-use crate::scenario::Scenario;
-use crate::sweep::Sweep;
-use crate::units::time::Span;
+use crate::model::scenario::Scenario;
+use crate::model::sweep::Sweep;
 
 #[derive(Serialize)]
 struct Description<'a> {

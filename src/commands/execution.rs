@@ -6,14 +6,14 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::Session;
+use crate::analysis::runner::{CellResult, Journal, Plan, PrecisionGoal, RunId, Runner};
+use crate::answers::formats::{DataFormat, Remark};
+use crate::base::error::{Error, ErrorKind, printable};
+use crate::base::files::{Manifest, ResultsFolder};
+use crate::base::units::time::Span;
 use crate::engine::control::RunControl;
-use crate::error::{Error, ErrorKind, printable};
-use crate::files::{Manifest, ResultsFolder};
-use crate::metrics::RunSink;
-use crate::report::{DataFormat, Remark};
-use crate::runner::{CellResult, Journal, Plan, PrecisionGoal, RunId, Runner};
-use crate::scenario::Scenario;
-use crate::units::time::Span;
+use crate::model::metrics::RunSink;
+use crate::model::scenario::Scenario;
 
 /// The runs of one experiment, and what to make of them. By default, everything stays in memory.
 pub(crate) struct Execution {

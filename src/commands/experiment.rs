@@ -4,9 +4,9 @@ use serde::{Deserialize, Serialize};
 
 use super::command_line::{CommandOption, command_and_options, command_line, scenario_options};
 use super::{Request, ScenarioInput};
+use crate::analysis::runner::JournalHeader;
+use crate::base::error::printable;
 use crate::engine::ENGINE_REVISION;
-use crate::error::printable;
-use crate::runner::JournalHeader;
 
 /// Everything that the results of an experiment depend on.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -109,8 +109,8 @@ fn first_difference<T: PartialEq>(there: &[T], here: &[T]) -> Option<usize> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::base::config::{Assignment, InputFile};
     use crate::commands::ConditionsInput;
-    use crate::config::{Assignment, InputFile};
 
     fn conditions(text: &str) -> Option<ConditionsInput> {
         Some(ConditionsInput::File(InputFile::new("office.toml", text)))

@@ -2,9 +2,9 @@
 
 use super::simulation::simulate_all;
 use super::{ScenarioInput, Session};
-use crate::error::Error;
-use crate::output::{Explanation, Summary};
-use crate::report::Report;
+use crate::answers::formats::Report;
+use crate::answers::{Explanation, Summary};
+use crate::base::error::Error;
 
 pub(super) fn explain(input: &ScenarioInput, simulate: bool, session: &Session) -> Result<Report, Error> {
     let scenario = input.read()?;

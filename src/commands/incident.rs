@@ -3,13 +3,13 @@
 mod reconstruction;
 
 use super::{ScenarioInput, Session};
+use crate::analysis::single_run::ScenarioRunner;
+use crate::answers::formats::Report;
+use crate::answers::{Clock, Incident, IncidentKind, IncidentReport, Reproduction};
+use crate::base::error::Error;
 use crate::engine::control::RunControl;
-use crate::error::Error;
-use crate::logs::{BaseConditions, Measurements, Timestamp};
-use crate::output::{Clock, Incident, IncidentKind, IncidentReport, Reproduction};
-use crate::report::Report;
-use crate::runner::ScenarioRunner;
-use crate::scenario::{Scenario, use_conditions_file};
+use crate::model::logs::{BaseConditions, Measurements, Timestamp};
+use crate::model::scenario::{Scenario, use_conditions_file};
 use reconstruction::Reconstruction;
 
 pub(super) fn incident(

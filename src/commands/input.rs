@@ -5,11 +5,11 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 
 use super::list_presets;
-use crate::config::{Assignment, Document, InputFile, InputFiles, ValueKind, closest_match};
-use crate::error::{Error, printable};
-use crate::scenario::built_in::{self, BuiltIn};
-use crate::scenario::{Scenario, cluster_size_setting, use_conditions_file};
-use crate::sweep::Sweep;
+use crate::base::config::{Assignment, Document, InputFile, InputFiles, ValueKind, closest_match};
+use crate::base::error::{Error, printable};
+use crate::model::scenario::built_in::{self, BuiltIn};
+use crate::model::scenario::{Scenario, cluster_size_setting, use_conditions_file};
+use crate::model::sweep::Sweep;
 
 /// The text of a scenario, and the changes to it. It is checked when a request is answered.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

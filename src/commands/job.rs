@@ -9,9 +9,9 @@ use super::run::RunJob;
 use super::sweep::SweepJob;
 use super::tune::TuneJob;
 use super::{Execution, Experiment, Request};
-use crate::error::Error;
-use crate::report::{DataFormat, Report};
-use crate::tuning::Goals;
+use crate::analysis::tuning::Goals;
+use crate::answers::formats::{DataFormat, Report};
+use crate::base::error::Error;
 
 /// A request that is valid and ready to be simulated.
 pub(crate) struct Job {

@@ -1,11 +1,11 @@
 //! `list`: the built-in scenarios, and what theory predicts for real systems.
 
 use super::ScenarioInput;
-use crate::error::Error;
-use crate::output::{SystemPrediction, predictions_report};
-use crate::report::{Block, DataTable, Report, push_wrapped};
-use crate::scenario::Scenario;
-use crate::scenario::built_in::{BuiltIn, CONDITIONS, EXAMPLES, SWEEPS, SYSTEMS, presets_of};
+use crate::answers::formats::{Block, DataTable, Report, push_wrapped};
+use crate::answers::{SystemPrediction, predictions_report};
+use crate::base::error::Error;
+use crate::model::scenario::Scenario;
+use crate::model::scenario::built_in::{BuiltIn, CONDITIONS, EXAMPLES, SWEEPS, SYSTEMS, presets_of};
 
 /// The list of everything that is built in.
 pub(crate) fn list_all() -> Result<Report, Error> {

@@ -3,10 +3,10 @@
 use std::path::Path;
 
 use super::ConditionsInput;
-use crate::config::{FileError, InputFile};
-use crate::error::Error;
-use crate::logs::{BaseConditions, Log, LogEntry, Measurements, PauseLog, PingLog};
-use crate::report::{Block, Remark, Report, WIDTH, wrap_text};
+use crate::answers::formats::{Block, Remark, Report, WIDTH, wrap_text};
+use crate::base::config::{FileError, InputFile};
+use crate::base::error::Error;
+use crate::model::logs::{BaseConditions, Log, LogEntry, Measurements, PauseLog, PingLog};
 
 /// The conditions that logs are added to, unless the user names others.
 const DEFAULT_BASE: &str = "zone";

@@ -2,11 +2,11 @@
 
 use super::command_line::command_line;
 use super::{Request, ScenarioInput, Session};
-use crate::error::Error;
-use crate::output::Replay;
-use crate::report::Report;
-use crate::runner::ScenarioRunner;
-use crate::units::range::TimeRange;
+use crate::analysis::single_run::ScenarioRunner;
+use crate::answers::Replay;
+use crate::answers::formats::Report;
+use crate::base::error::Error;
+use crate::base::units::range::TimeRange;
 
 pub(super) fn replay(
     input: &ScenarioInput,

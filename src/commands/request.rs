@@ -3,10 +3,10 @@
 use serde::{Deserialize, Serialize};
 
 use super::{ConditionsInput, ScenarioInput};
-use crate::config::{Assignment, InputFile};
-use crate::runner::PrecisionGoal;
-use crate::tuning::{DetectionGoal, FalsePositivesGoal, MessagesGoal};
-use crate::units::time::Span;
+use crate::analysis::runner::PrecisionGoal;
+use crate::analysis::tuning::{DetectionGoal, FalsePositivesGoal, MessagesGoal};
+use crate::base::config::{Assignment, InputFile};
+use crate::base::units::time::Span;
 
 /// A question, with everything that its answer depends on. Most are the command of the same name.
 ///

@@ -1,17 +1,20 @@
 //! `run`: simulates a scenario.
 
 use super::{Detail, Execution, ScenarioInput};
-use crate::config::Assignment;
-use crate::engine::control::RunControl;
-use crate::error::Error;
-use crate::metrics::RunRecord;
-use crate::output::{
+use crate::analysis::cost::RunCost;
+use crate::analysis::runner::{Plan, Runner};
+use crate::analysis::sampling::{Effort, FaultSampler};
+use crate::analysis::single_run::ScenarioRunner;
+use crate::answers::formats::{Remark, Report};
+use crate::answers::{
     ChartData, RateChange, RunFiles, RunReport, Summary, Timeline, check_expectation, few_runs_remark,
     write_runs_csv, write_scenario,
 };
-use crate::report::{Remark, Report};
-use crate::runner::{Effort, FaultSampler, Plan, RunCost, Runner, ScenarioRunner};
-use crate::scenario::{Scenario, cluster_size_setting};
+use crate::base::config::Assignment;
+use crate::base::error::Error;
+use crate::engine::control::RunControl;
+use crate::model::metrics::RunRecord;
+use crate::model::scenario::{Scenario, cluster_size_setting};
 
 /// A run is only simulated again for its timeline if it has fewer events and needs less memory than this.
 const MAX_EVENTS_TO_REPEAT: f64 = 2e7;

@@ -4,10 +4,10 @@ use std::fmt;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
+use crate::analysis::runner::{Plan, available_memory};
+use crate::base::error::{Error, ErrorKind};
 use crate::engine::control::{Progress, ProgressCallback, RunControl};
-use crate::error::{Error, ErrorKind};
-use crate::runner::{Plan, available_memory};
-use crate::scenario::Scenario;
+use crate::model::scenario::Scenario;
 
 /// Answers requests. None of its settings changes a result.
 #[derive(Clone, Default)]

@@ -1,13 +1,13 @@
 //! Simulates a scenario for Rust code that wants numbers instead of a report.
 
 use super::{Execution, ScenarioInput, Session};
-use crate::detectors::{AnyDetector, DynDetector};
-use crate::engine::traits::Detector;
-use crate::error::Error;
-use crate::metrics::RunRecord;
-use crate::output::Summary;
-use crate::runner::{Plan, Runner};
-use crate::scenario::Scenario;
+use crate::analysis::runner::{Plan, Runner};
+use crate::answers::Summary;
+use crate::base::error::Error;
+use crate::engine::protocol::Detector;
+use crate::model::detectors::{AnyDetector, DynDetector};
+use crate::model::metrics::RunRecord;
+use crate::model::scenario::Scenario;
 
 /// Simulates all runs of a scenario, with its own detector or with yours.
 ///

@@ -4,16 +4,16 @@ use std::collections::BTreeSet;
 
 use super::check::{CostEstimate, cost_of_cells};
 use super::{Detail, Execution, ScenarioInput, Session};
-use crate::config::Assignment;
-use crate::engine::digest::Digest;
-use crate::error::Error;
-use crate::output::{
+use crate::analysis::runner::{Journal, Plan, PrecisionGoal, Runner, Shard};
+use crate::answers::formats::{DataTable, DataWriter, Remark, Report};
+use crate::answers::{
     CellColumns, CellRow, CsvColumns, SweepReport, conditions_notes, few_runs_remark, write_scenario,
 };
-use crate::report::{DataTable, DataWriter, Remark, Report};
-use crate::runner::{Journal, Plan, PrecisionGoal, Runner, Shard};
-use crate::sweep::Sweep;
-use crate::units::numbers::counted;
+use crate::base::config::Assignment;
+use crate::base::error::Error;
+use crate::base::units::numbers::counted;
+use crate::engine::outcome::digest::Digest;
+use crate::model::sweep::Sweep;
 
 pub(crate) struct SweepJob {
     plan: Plan,

@@ -5,15 +5,15 @@ use std::sync::Arc;
 
 use super::why::check_run;
 use super::{ScenarioInput, Session};
-use crate::engine::cluster::NodeId;
+use crate::analysis::single_run::ScenarioRunner;
+use crate::answers::Trace;
+use crate::base::error::Error;
+use crate::base::units::numbers::exact_seconds;
+use crate::base::units::range::TimeRange;
+use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{EventFilter, EventSelector, RecordedEvents};
-use crate::error::Error;
-use crate::output::Trace;
-use crate::runner::ScenarioRunner;
-use crate::scenario::Scenario;
-use crate::units::numbers::exact_seconds;
-use crate::units::range::TimeRange;
-use crate::units::time::{Span, Time};
+use crate::engine::protocol::cluster::NodeId;
+use crate::model::scenario::Scenario;
 
 /// Which events to write, and how.
 pub(crate) struct TraceRequest {

@@ -1,15 +1,16 @@
 //! `tune`: reviews an interval and a timeout, and recommends others if they miss a goal.
 
 use super::{ConditionsInput, Execution, ScenarioInput};
-use crate::config::Assignment;
-use crate::error::Error;
-use crate::metrics::{RunRecord, Survival};
-use crate::output::{tuning_report, write_tuning};
-use crate::report::Report;
-use crate::runner::{Effort, FaultSampler, Plan, RunId, Runner};
-use crate::scenario::{Scenario, built_in};
-use crate::tuning::{Goals, Precision, Risks, Settings, Simulator, Tuning, tune};
-use crate::units::time::Span;
+use crate::analysis::runner::{Plan, RunId, Runner};
+use crate::analysis::sampling::{Effort, FaultSampler};
+use crate::analysis::tuning::{Goals, Precision, Risks, Settings, Simulator, Tuning, tune};
+use crate::answers::formats::Report;
+use crate::answers::{tuning_report, write_tuning};
+use crate::base::config::Assignment;
+use crate::base::error::Error;
+use crate::base::units::time::Span;
+use crate::model::metrics::{RunRecord, Survival};
+use crate::model::scenario::{Scenario, built_in};
 
 pub(super) struct TuneJob {
     input: ScenarioInput,

@@ -1,12 +1,13 @@
 //! `why`: explains one wrong opinion, or how one crash was detected.
 
 use super::{ScenarioInput, Session};
+use crate::analysis::cost::RunCost;
+use crate::analysis::single_run::ScenarioRunner;
+use crate::answers::formats::Report;
+use crate::answers::{Clock, Incident, IncidentKind};
+use crate::base::error::Error;
 use crate::engine::outcome::run_outcome::Outcome;
-use crate::error::Error;
-use crate::output::{Clock, Incident, IncidentKind};
-use crate::report::Report;
-use crate::runner::{RunCost, ScenarioRunner};
-use crate::scenario::Scenario;
+use crate::model::scenario::Scenario;
 
 /// In runs with more events, suggestions are not tested, because that would take too long.
 const MAX_EVENTS_TO_TRY: f64 = 2e7;

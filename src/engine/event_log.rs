@@ -8,11 +8,11 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
-use super::cluster::{NodeId, Pair};
-use super::fault_effect::FaultEffect;
-use super::opinion::Opinion;
 use super::outcome::ElectionRole;
-use crate::units::time::Time;
+use super::protocol::cluster::{NodeId, Pair};
+use super::protocol::fault_effect::FaultEffect;
+use super::protocol::opinion::Opinion;
+use crate::base::units::time::Time;
 use lasting_events::LastingEvents;
 pub(crate) use lasting_events::Period;
 

@@ -20,15 +20,14 @@ mod tables;
 mod verdict_policy;
 mod watched_pairs;
 
-use super::cluster::{Cluster, NodeId, Pair};
 use super::event_log::{Event, EventLog, OpinionChange};
-use super::monitoring::watched_pairs::WatchedPairs;
 use super::network::partitions::Partitions;
 use super::node_order::{NodeIndex, NodeOrder};
 use super::outcome::Scorer;
+use super::protocol::cluster::{Cluster, NodeId, Pair};
+use super::protocol::{Detector, HeartbeatArrival, Opinion, Properties};
 use super::rng::{RandomPurpose, RandomStreams};
-use super::traits::{Detector, HeartbeatArrival, Opinion, Properties};
-use crate::units::time::{Span, Time};
+use crate::base::units::time::{Span, Time};
 use channels_and_clocks::ChannelsAndClocks;
 pub(crate) use missing_messages::DropReason;
 use missing_messages::MissingMessageLog;
@@ -39,6 +38,7 @@ pub(crate) use rate_limit::{BYTES_PER_QUEUED_VERDICT, BYTES_PER_VERDICT_QUEUE};
 use recovery::{NOT_RECOVERING, Recovery};
 use tables::HeartbeatTables;
 pub(crate) use verdict_policy::{PauseGuard, VerdictLimit, VerdictPolicy};
+use watched_pairs::WatchedPairs;
 
 /// The number of a detector in its run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

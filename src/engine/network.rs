@@ -3,17 +3,19 @@
 mod burst_loss;
 mod degradation;
 mod delivery;
+pub(crate) mod key_numbers;
 mod link_overrides;
 pub(crate) mod partitions;
+pub(crate) mod receive_queue;
 mod stable_link;
 pub(crate) mod tcp;
 
 use std::ops::Range;
 
+use super::protocol::Latency;
 use super::rng::{Random, RandomByTime, mix};
-use super::traits::Latency;
-use crate::config::{TableReader, default, required};
-use crate::units::time::{Span, Time};
+use crate::base::config::{TableReader, default, required};
+use crate::base::units::time::{Span, Time};
 pub(crate) use delivery::{NetworkState, SendAttempt};
 pub(crate) use stable_link::StableLink;
 use tcp::ConnectionPolicy;

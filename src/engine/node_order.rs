@@ -7,7 +7,7 @@
 //! data of its node from memory. Members are therefore stored in the order in which they send their
 //! heartbeats, so that the next event finds its data next to that of the last one.
 
-use super::cluster::{Cluster, NodeId};
+use super::protocol::cluster::{Cluster, NodeId};
 
 /// The position of a node in the engine's arrays.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

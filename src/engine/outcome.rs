@@ -5,10 +5,13 @@
 
 mod availability;
 mod crashes;
+pub(crate) mod digest;
 mod dissemination;
+pub(crate) mod history;
 mod leadership;
 pub(crate) mod message_counts;
 mod node_map;
+pub(crate) mod peak_load;
 mod restarts;
 pub(crate) mod run_outcome;
 mod wrong_opinions;
@@ -16,17 +19,17 @@ mod wrong_opinions;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use super::cluster::{Cluster, NodeId, Pair};
-use super::followed::FollowedMembers;
-use super::history::{History, Status};
-use super::outcome::run_outcome::{MissingCounts, Outcome, SampleOfMembers, WrongOpinion, WrongOpinionEnd};
-use super::traits::{Authority, Properties, Watches};
-use crate::units::time::{Span, Time};
+use super::protocol::cluster::{Cluster, NodeId, Pair};
+use super::protocol::followed::FollowedMembers;
+use super::protocol::{Authority, Properties, Watches};
+use crate::base::units::time::{Span, Time};
 use availability::SplitBrain;
 use crashes::OpenCrash;
+use history::{History, Status};
 pub(crate) use leadership::ElectionRole;
 use leadership::Leaders;
 use node_map::NodeMap;
+use run_outcome::{MissingCounts, Outcome, SampleOfMembers, WrongOpinion, WrongOpinionEnd};
 
 /// A node that is declared dead again within this time counts as flapping.
 pub(crate) const FLAP_WITHIN: Span = Span::from_secs(60);

@@ -6,7 +6,7 @@
 
 use std::convert::Infallible;
 
-use crate::units::time::Time;
+use crate::base::units::time::Time;
 
 /// What random numbers are used for. Each purpose has its own streams.
 ///

@@ -9,11 +9,14 @@
 //! nothing is allocated for them.
 
 mod connection_close;
+pub(crate) mod event_queue;
 mod fast_path;
 mod faults;
 mod messages;
 mod node_context;
+pub(crate) mod node_state;
 mod paused_nodes;
+pub(crate) mod periodic_timers;
 mod restarts;
 mod simultaneous;
 mod state;
@@ -21,30 +24,30 @@ mod tcp_messages;
 
 use std::rc::Rc;
 
-use super::cluster::{Cluster, NodeId, Pair};
 use super::control::RunControl;
-use super::digest::Digest;
 use super::event_log::{EventFilter, EventLog, MessageStep, RecordedEvents};
-use super::event_queue::Queue;
-use super::history::History;
 use super::monitoring::{DetectorId, FailureDetector, IndexPair, MonitoringPolicy, Notification};
 use super::network::Network;
 use super::network::tcp::ConnectionId;
 use super::node_order::{NodeIndex, NodeOrder};
-use super::node_state::{NodeFlag, NodeState};
 use super::outcome::Scorer;
+use super::outcome::digest::Digest;
+use super::outcome::history::History;
 use super::outcome::message_counts::MessageCounts;
 use super::outcome::run_outcome::Outcome;
-use super::periodic_timers::PeriodicTimers;
+use super::protocol::cluster::{Cluster, NodeId, Pair};
+use super::protocol::{Detector, FaultEvent, Properties, Topology};
 use super::rng::RandomStreams;
-use super::traits::{Detector, FaultEvent, Properties, Topology};
-use crate::engine::followed::FollowedMembers;
-use crate::engine::traits::FaultEffect;
-use crate::units::time::Time;
+use crate::base::units::time::Time;
+use crate::engine::protocol::FaultEffect;
+use crate::engine::protocol::followed::FollowedMembers;
 use connection_close::ConnectionClose;
+use event_queue::Queue;
 use fast_path::FastPath;
 use node_context::NodeContext;
+use node_state::{NodeFlag, NodeState};
 use paused_nodes::TimerPosition;
+use periodic_timers::PeriodicTimers;
 pub(crate) use restarts::RestartPolicy;
 use restarts::RestartStep;
 use state::SimulationState;

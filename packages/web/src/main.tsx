@@ -1,6 +1,6 @@
 // The frame of the page: the navigation, the address, and one of the three screens.
 
-import "../../../src/report/assets/page.css";
+import "../../../src/answers/formats/assets/page.css";
 import "./style.css";
 import { render } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";

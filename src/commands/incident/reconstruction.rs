@@ -4,18 +4,19 @@
 
 use std::ops::RangeInclusive;
 
-use crate::config::InputFiles;
-use crate::engine::cluster::NodeId;
+use crate::analysis::cost::RunCost;
+use crate::analysis::single_run::ScenarioRunner;
+use crate::analysis::tuning::{Setting, Settings};
+use crate::answers::{ALARM_MARGIN_SECONDS, Reproduction};
+use crate::base::config::InputFiles;
+use crate::base::error::Error;
+use crate::base::units::time::Span;
 use crate::engine::control::RunControl;
 use crate::engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
 use crate::engine::outcome::run_outcome::{Cause, Outcome, WrongOpinion};
-use crate::error::Error;
-use crate::logs::{Excerpt, Measurements};
-use crate::output::{ALARM_MARGIN_SECONDS, Reproduction};
-use crate::runner::{RunCost, ScenarioRunner};
-use crate::scenario::{Scenario, use_conditions_file};
-use crate::tuning::{Setting, Settings};
-use crate::units::time::Span;
+use crate::engine::protocol::cluster::NodeId;
+use crate::model::logs::{Excerpt, Measurements};
+use crate::model::scenario::{Scenario, use_conditions_file};
 
 /// The number of runs, and the simulated events that they may take together.
 const RUNS: RangeInclusive<u32> = 10..=500;

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use super::{Event, OpinionChange, RecordedEvents, TimedEvent};
-use crate::engine::cluster::{NodeId, Pair};
-use crate::engine::fault_effect::{FaultEffect, PauseScope};
-use crate::engine::opinion::Opinion;
+use crate::base::units::time::Time;
 use crate::engine::outcome::ElectionRole;
-use crate::units::time::Time;
+use crate::engine::protocol::cluster::{NodeId, Pair};
+use crate::engine::protocol::fault_effect::{FaultEffect, PauseScope};
+use crate::engine::protocol::opinion::Opinion;
 
 /// What an event changes for a while. The first variants end when the node crashes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::*;
-use crate::engine::fault_effect::{BlockedDirection, NetworkPartition, PauseEffect, PauseScope};
+use crate::engine::protocol::fault_effect::{BlockedDirection, NetworkPartition, PauseEffect, PauseScope};
 
 const N0: NodeId = NodeId(0);
 const N1: NodeId = NodeId(1);

@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use super::{AtDeadline, FailureDetector, IndexPair, MonitoringPolicy};
+use crate::base::units::time::{Span, Time};
 use crate::engine::network::Network;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::traits::{Detector, HeartbeatArrival, Opinion};
-use crate::units::time::{Span, Time};
+use crate::engine::protocol::{Detector, HeartbeatArrival, Opinion};
 
 /// The state of all special cases. Most runs need none of them.
 pub(super) struct ChannelsAndClocks<M> {
@@ -323,10 +323,10 @@ impl<D: Detector> Detector for AdjustedDetector<'_, D> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::detectors::timeout::Timeout;
+    use crate::base::units::time::Span;
     use crate::engine::monitoring::{CheckSchedule, HeartbeatTimestamp, VerdictPolicy};
     use crate::engine::rng::{RandomPurpose, RandomStreams};
-    use crate::units::time::Span;
+    use crate::model::detectors::timeout::Timeout;
 
     const OBSERVER: NodeIndex = NodeIndex(1);
 

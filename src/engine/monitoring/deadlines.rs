@@ -1,11 +1,11 @@
 //! Checks deadlines, and suspects or declares a subject dead when its deadline has passed.
 
 use super::{CheckSchedule, FailureDetector, IndexPair, Notification, WatchedSubject, grid_at_or_after};
-use crate::engine::cluster::Pair;
+use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, OpinionChange, Silence};
 use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::traits::{Detector, Opinion};
-use crate::units::time::{Span, Time};
+use crate::engine::protocol::cluster::Pair;
+use crate::engine::protocol::{Detector, Opinion};
 
 impl<D: Detector> FailureDetector<D> {
     /// Runs a check that was scheduled for now. Returns the time of the next one.

@@ -2,11 +2,11 @@
 //! scorer derives the cause of a wrong opinion from it.
 
 use super::{DropReason, FailureDetector, IndexPair};
-use crate::engine::cluster::Pair;
+use crate::base::units::time::Time;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
 use crate::engine::outcome::SilenceEvidence;
-use crate::engine::traits::{Detector, SuspicionReason};
-use crate::units::time::Time;
+use crate::engine::protocol::cluster::Pair;
+use crate::engine::protocol::{Detector, SuspicionReason};
 
 impl<D: Detector> FailureDetector<D> {
     /// The topology's protocol declares a subject dead, instead of the detector.

@@ -1,9 +1,9 @@
 //! Remembers messages that did not arrive, to find the cause of wrong opinions.
 
 use super::IndexPair;
+use crate::base::units::time::Time;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::outcome::run_outcome::MissingCounts;
-use crate::units::time::Time;
 
 /// Why a message did not arrive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,9 +1,9 @@
 //! Lets the fast path report heartbeats before they are due, as long as they cannot change an opinion.
 
 use super::{FailureDetector, IndexPair};
+use crate::base::units::time::{Span, Time};
 use crate::engine::node_order::NodeOrder;
-use crate::engine::traits::{Detector, HeartbeatArrival, Opinion};
-use crate::units::time::{Span, Time};
+use crate::engine::protocol::{Detector, HeartbeatArrival, Opinion};
 
 /// A pair and its slot, which is the same for all detectors.
 #[derive(Clone, Copy)]

@@ -8,11 +8,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{FailureDetector, IndexPair, Notification, VerdictLimit};
-use crate::engine::cluster::{NodeId, Pair};
+use crate::base::units::time::Time;
 use crate::engine::event_log::Event;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::traits::Detector;
-use crate::units::time::Time;
+use crate::engine::protocol::Detector;
+use crate::engine::protocol::cluster::{NodeId, Pair};
 
 /// The queues of all observers.
 pub(super) struct VerdictQueues {

@@ -1,10 +1,10 @@
 //! How a suspected or dead subject becomes trusted again.
 
 use super::{FailureDetector, IndexPair};
+use crate::base::units::time::Time;
 use crate::engine::event_log::Event;
 use crate::engine::node_order::NodeOrder;
-use crate::engine::traits::{Detector, Opinion};
-use crate::units::time::Time;
+use crate::engine::protocol::{Detector, Opinion};
 
 /// The heartbeats received from a dead subject so far.
 #[derive(Clone, Copy)]

@@ -12,9 +12,9 @@ use std::collections::btree_map::Entry;
 use row::HistoryRow;
 
 use super::{FailureDetector, HeartbeatTimestamp, IndexPair, NOT_RECOVERING, Recovery, WatchedSubject};
+use crate::base::units::time::Time;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::traits::{Detector, HeartbeatArrival, Opinion};
-use crate::units::time::Time;
+use crate::engine::protocol::{Detector, HeartbeatArrival, Opinion};
 
 /// The tables of all members, by [`NodeIndex`].
 pub(super) struct HeartbeatTables<M> {

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::engine::outcome::run_outcome::{Cause, Outcome, WrongOpinionEnd};
-use crate::engine::traits::Watches;
+use crate::engine::protocol::Watches;
 
 /// Each heartbeat sets the deadline itself.
 #[derive(Clone)]

@@ -2,11 +2,11 @@
 
 use serde::{Serialize, Serializer};
 
-use crate::config::{
+use crate::base::config::{
     FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional, required,
 };
-use crate::units::frequency::Frequency;
-use crate::units::time::Span;
+use crate::base::units::frequency::Frequency;
+use crate::base::units::time::Span;
 
 crate::table! {
     /// When a suspected node is declared dead, and when it is trusted again.

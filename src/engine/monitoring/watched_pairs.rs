@@ -6,9 +6,9 @@
 
 use std::ops::Range;
 
-use crate::engine::cluster::{Cluster, NodeId};
 use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::traits::Watches;
+use crate::engine::protocol::Watches;
+use crate::engine::protocol::cluster::{Cluster, NodeId};
 
 /// The slots of all pairs of an observer and a subject that it can watch.
 pub(in crate::engine) struct WatchedPairs {
@@ -189,7 +189,7 @@ impl WatchedPairs {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::traits::ObserverGroup;
+    use crate::engine::protocol::ObserverGroup;
 
     const CLUSTER: Cluster = Cluster { members: 4, monitors: 2, coordinators: 2, globals: 1 };
 

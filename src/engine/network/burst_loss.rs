@@ -1,7 +1,7 @@
 //! Packet loss in bursts. Each link has its own state, which can change with each message.
 
 use super::BurstLoss;
-use crate::engine::key_numbers::KeyNumbers;
+use crate::engine::network::key_numbers::KeyNumbers;
 use crate::engine::rng::{RandomPurpose, RandomSource, RandomStreams};
 
 /// The state of each link that has carried a message.

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use crate::engine::cluster::NodeId;
-use crate::engine::traits::{Degradation, DegradedLinks};
-use crate::units::time::Span;
+use crate::base::units::time::Span;
+use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{Degradation, DegradedLinks};
 
 /// All active degradations.
 #[derive(Default)]

@@ -6,10 +6,10 @@ use super::burst_loss::BurstStates;
 use super::degradation::{Degradations, LinkQuality};
 use super::link_overrides::LinkOverrides;
 use super::{Delivery, Link, LinkModel, MessageKey, Network, Sampler, StableLink, Transport, derived_id};
-use crate::engine::cluster::NodeId;
+use crate::base::units::time::Time;
+use crate::engine::protocol::Degradation;
+use crate::engine::protocol::cluster::NodeId;
 use crate::engine::rng::{Bernoulli, RandomPurpose, RandomSource, RandomStreams};
-use crate::engine::traits::Degradation;
-use crate::units::time::Time;
 
 /// The network during one run.
 pub(crate) struct NetworkState<'a> {

@@ -1,7 +1,7 @@
 //! Finds the override that applies to a link.
 
 use super::LinkOverride;
-use crate::engine::cluster::NodeId;
+use crate::engine::protocol::cluster::NodeId;
 
 /// For each node, the overrides that name it as a sender and as a receiver, as two bit sets.
 ///
@@ -43,11 +43,11 @@ impl LinkOverrides {
 mod tests {
     use super::*;
     use crate::engine::network::LinkModel;
-    use crate::latencies::LatencyDistribution;
+    use crate::model::latencies::LatencyDistribution;
 
     #[test]
     fn the_last_matching_override_applies() {
-        let distribution = LatencyDistribution::constant(crate::units::time::Span::ZERO);
+        let distribution = LatencyDistribution::constant(crate::base::units::time::Span::ZERO);
         let ranges = |ends: &[(u32, u32)]| ends.iter().map(|(first, end)| *first..*end).collect();
         let link = |from: &[(u32, u32)], to: &[(u32, u32)]| LinkOverride {
             from: ranges(from),
@@ -83,7 +83,7 @@ mod tests {
 
     #[test]
     fn the_maximum_number_of_overrides_fits() {
-        let distribution = LatencyDistribution::constant(crate::units::time::Span::ZERO);
+        let distribution = LatencyDistribution::constant(crate::base::units::time::Span::ZERO);
         let range = |number| std::iter::once(0..number + 1).collect();
         let links: Vec<LinkOverride<'_>> = (0..crate::engine::network::Network::MAX_OVERRIDES as u32)
             .map(|number| LinkOverride {

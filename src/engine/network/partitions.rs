@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use crate::engine::cluster::{Cluster, NodeId};
-use crate::engine::traits::{BlockedDirection, NetworkPartition};
-use crate::units::time::Time;
+use crate::base::units::time::Time;
+use crate::engine::protocol::cluster::{Cluster, NodeId};
+use crate::engine::protocol::{BlockedDirection, NetworkPartition};
 
 /// The active partitions, and those that ended recently.
 #[derive(Default)]

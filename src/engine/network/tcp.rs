@@ -10,10 +10,10 @@ use std::collections::{BTreeMap, VecDeque};
 
 use serde::{Deserialize, Serialize};
 
+use crate::base::units::range::MinMax;
+use crate::base::units::time::{Span, Time};
 use crate::engine::monitoring::DropReason;
 use crate::engine::node_order::NodeIndex;
-use crate::units::range::MinMax;
-use crate::units::time::{Span, Time};
 
 /// How nodes use their connections.
 #[derive(Clone, Copy, Debug)]

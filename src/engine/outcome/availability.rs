@@ -1,9 +1,9 @@
 //! Which nodes are marked down for the cluster, and by which observers.
 
 use super::Scorer;
-use crate::engine::cluster::{NodeId, Pair};
-use crate::engine::history::Status;
-use crate::units::time::Time;
+use crate::base::units::time::Time;
+use crate::engine::outcome::history::Status;
+use crate::engine::protocol::cluster::{NodeId, Pair};
 
 /// A split brain: nodes that are up have marked each other down.
 #[derive(Debug, Default)]

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use super::Scorer;
 use super::dissemination::Dissemination;
-use crate::engine::cluster::{NodeId, Pair};
+use crate::base::units::time::{Span, Time};
 use crate::engine::outcome::run_outcome::{CrashRecord, WrongOpinionEnd};
-use crate::engine::traits::Authority;
-use crate::units::time::{Span, Time};
+use crate::engine::protocol::Authority;
+use crate::engine::protocol::cluster::{NodeId, Pair};
 
 /// The crash of a node that has not restarted.
 ///

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::engine::cluster::NodeId;
+use crate::base::units::time::Time;
 use crate::engine::outcome::run_outcome::Leadership;
-use crate::units::time::Time;
+use crate::engine::protocol::cluster::NodeId;
 
 /// The role of a node in the election of a leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
@@ -82,7 +82,7 @@ impl Leaders {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::units::time::Span;
+    use crate::base::units::time::Span;
 
     #[test]
     fn leaders_and_elections_are_counted_after_the_warm_up() {

@@ -1,8 +1,8 @@
 //! Counts messages.
 
-use crate::engine::digest::Digest;
-use crate::engine::receive_queue::WaitTimes;
-use crate::units::time::Time;
+use crate::base::units::time::Time;
+use crate::engine::network::receive_queue::WaitTimes;
+use crate::engine::outcome::digest::Digest;
 
 /// What happened to the messages of a run, by kind.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::engine::cluster::NodeId;
+use crate::engine::protocol::cluster::NodeId;
 
 /// A tree becomes a table when it has this many entries, and they fill this part of the table.
 const MIN_ENTRIES: usize = 32;

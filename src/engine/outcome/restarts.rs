@@ -1,9 +1,9 @@
 //! The verdicts that lead to a restart, and what the restarts cost.
 
 use super::Scorer;
-use crate::engine::cluster::NodeId;
+use crate::base::units::time::Time;
 use crate::engine::outcome::run_outcome::Restarts;
-use crate::units::time::Time;
+use crate::engine::protocol::cluster::NodeId;
 
 impl Scorer {
     /// From now on, it keeps new verdicts until they are taken.

@@ -1,8 +1,8 @@
 //! The results of a run: crashes, wrong opinions with their causes, and times.
 
-use crate::engine::cluster::{NodeId, Pair};
-use crate::engine::digest::Digest;
-use crate::units::time::{Span, Time};
+use crate::base::units::time::{Span, Time};
+use crate::engine::outcome::digest::Digest;
+use crate::engine::protocol::cluster::{NodeId, Pair};
 
 /// Why an observer suspected a living node or considered it dead.
 ///

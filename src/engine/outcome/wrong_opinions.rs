@@ -1,10 +1,10 @@
 //! Wrong opinions: which living nodes are suspected or considered dead, why, and for how long.
 
 use super::{OpinionTimes, Scorer, SilenceEvidence};
-use crate::engine::cluster::{NodeId, Pair};
+use crate::base::units::time::Time;
 use crate::engine::outcome::run_outcome::{Cause, MAX_WRONG_OPINIONS, WrongOpinion, WrongOpinionEnd};
-use crate::engine::traits::Authority;
-use crate::units::time::Time;
+use crate::engine::protocol::Authority;
+use crate::engine::protocol::cluster::{NodeId, Pair};
 
 impl Scorer {
     /// An observer suspects a subject.

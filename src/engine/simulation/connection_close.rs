@@ -2,12 +2,12 @@
 
 use super::state::SimulationState;
 use super::{EventLoop, PackedTime, ScheduledEvent};
+use crate::base::units::time::Span;
 use crate::engine::monitoring::IndexPair;
 use crate::engine::network::tcp::{DisconnectPolicy, retransmission_timeout};
 use crate::engine::network::{Delivery, MessageKey, SendAttempt, Transport};
 use crate::engine::node_order::NodeIndex;
-use crate::engine::traits::{Detector, Topology};
-use crate::units::time::Span;
+use crate::engine::protocol::{Detector, Topology};
 
 /// The message that a connection was closed, on its way from the host of a crashed process to an observer.
 #[derive(Clone, Copy, Debug)]

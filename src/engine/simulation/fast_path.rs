@@ -15,18 +15,18 @@ mod stretch;
 
 use super::state::SimulationState;
 use super::{EventLoop, EventOf, Run, ScheduledEvent};
-use crate::engine::cluster::NodeId;
-use crate::engine::exchange::{
-    ClusterView, Exchange, ReceiverTimes, ReplyMeaning, RoundDeadline, RoundTimes,
-};
+use crate::base::units::time::{Span, Time};
 use crate::engine::monitoring::{FailureDetector, IndexPair};
 use crate::engine::network::tcp::{CONTROL_KIND, Direction};
 use crate::engine::network::{StableLink, Transport};
 use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::node_state::NodeFlag;
+use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::exchange::{
+    ClusterView, Exchange, ReceiverTimes, ReplyMeaning, RoundDeadline, RoundTimes,
+};
+use crate::engine::protocol::{Detector, MESSAGE_BYTES, Properties, Topology};
 use crate::engine::rng::RandomPurpose;
-use crate::engine::traits::{Detector, MESSAGE_BYTES, Properties, Topology};
-use crate::units::time::{Span, Time};
+use crate::engine::simulation::node_state::NodeFlag;
 use interference::{FaultTimes, InFlightUntil};
 use stretch::{QuietLink, RoundStart, Stretch};
 

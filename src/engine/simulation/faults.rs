@@ -8,20 +8,20 @@ use super::paused_nodes::{PausedNode, TimerPosition};
 use super::restarts::fault_id_of_action;
 use super::state::SimulationState;
 use super::{EventLoop, EventOf, InFlight, ScheduledEvent};
-use crate::engine::cluster::NodeId;
+use crate::base::units::time::Time;
 use crate::engine::event_log::{ActiveFault, Event, MessageStep};
-use crate::engine::history::Status;
 use crate::engine::monitoring::IndexPair;
+use crate::engine::network::receive_queue::{ReceiveQueue, UNLIMITED_CAPACITY};
 use crate::engine::network::tcp::DisconnectPolicy;
 use crate::engine::node_order::NodeIndex;
-use crate::engine::node_state::NodeFlag;
-use crate::engine::periodic_timers::PeriodicTimer;
-use crate::engine::receive_queue::{ReceiveQueue, UNLIMITED_CAPACITY};
-use crate::engine::traits::{
+use crate::engine::outcome::history::Status;
+use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{
     Detector, FaultEffect, FaultEvent, FaultTarget, Latency, MissedTimers, PauseEffect, PauseScope,
     ResumeOrder, Topology,
 };
-use crate::units::time::Time;
+use crate::engine::simulation::node_state::NodeFlag;
+use crate::engine::simulation::periodic_timers::PeriodicTimer;
 
 impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     pub(super) fn apply_fault_event(&mut self, fault_event: &'a FaultEvent) {

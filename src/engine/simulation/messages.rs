@@ -2,16 +2,16 @@
 
 use super::state::SimulationState;
 use super::{DeliveredOf, InFlight, ScheduledEvent};
-use crate::engine::cluster::NodeId;
+use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, MessageInfo, MessageStep};
 use crate::engine::monitoring::DropReason;
+use crate::engine::network::receive_queue::{Admission, WaitTimes};
 use crate::engine::network::tcp::DisconnectPolicy;
 use crate::engine::network::{Delivery, Link, MessageKey, Transport};
 use crate::engine::node_order::NodeIndex;
-use crate::engine::receive_queue::{Admission, WaitTimes};
+use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{Detector, MESSAGE_BYTES, Topology};
 use crate::engine::rng::RandomPurpose;
-use crate::engine::traits::{Detector, MESSAGE_BYTES, Topology};
-use crate::units::time::{Span, Time};
 
 impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     /// Whether the warm-up is over.

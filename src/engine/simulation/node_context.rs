@@ -2,18 +2,18 @@
 
 use super::state::SimulationState;
 use super::{InFlight, PackedTime, ScheduledEvent};
-use crate::engine::cluster::{Cluster, NodeId, Pair};
+use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, OpinionChange};
-use crate::engine::followed::FollowedMembers;
 use crate::engine::monitoring::IndexPair;
 use crate::engine::node_order::NodeIndex;
-use crate::engine::node_state::NodeFlag;
-use crate::engine::periodic_timers::PeriodicTimer;
-use crate::engine::rng::{Random, RandomPurpose};
-use crate::engine::traits::{
+use crate::engine::protocol::cluster::{Cluster, NodeId, Pair};
+use crate::engine::protocol::followed::FollowedMembers;
+use crate::engine::protocol::{
     Context, Detector, ElectionRole, MissedTimers, Opinion, PayloadId, SuspicionReason, Topology,
 };
-use crate::units::time::{Span, Time};
+use crate::engine::rng::{Random, RandomPurpose};
+use crate::engine::simulation::node_state::NodeFlag;
+use crate::engine::simulation::periodic_timers::PeriodicTimer;
 
 /// What a node can see and do while it handles an event.
 pub(super) struct NodeContext<'s, 'a, T: Topology, D: Detector> {

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::base::units::time::Time;
 use crate::engine::node_order::NodeIndex;
-use crate::engine::traits::{PauseEffect, ResumeOrder};
-use crate::units::time::Time;
+use crate::engine::protocol::{PauseEffect, ResumeOrder};
 
 /// All paused processes. `E` is an event.
 pub(super) struct PausedNodes<E> {
@@ -108,7 +108,7 @@ impl<E> PausedNodes<E> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::traits::PauseScope;
+    use crate::engine::protocol::PauseScope;
 
     const N0: NodeIndex = NodeIndex(0);
 

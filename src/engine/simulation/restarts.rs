@@ -1,9 +1,9 @@
 //! Restarts nodes that are declared dead. No other action changes a node, so no other is part of the simulation.
 
 use super::{EventLoop, ScheduledEvent};
-use crate::engine::cluster::NodeId;
-use crate::engine::traits::{Detector, FaultEffect, FaultTarget, Topology};
-use crate::units::time::Span;
+use crate::base::units::time::Span;
+use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{Detector, FaultEffect, FaultTarget, Topology};
 
 /// How a node is restarted after a verdict.
 #[derive(Clone, Debug)]

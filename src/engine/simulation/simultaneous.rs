@@ -8,8 +8,8 @@ use std::collections::VecDeque;
 
 use super::state::SimulationState;
 use super::{EventOf, ScheduledEvent};
-use crate::engine::cluster::NodeId;
-use crate::engine::traits::{Detector, Topology};
+use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{Detector, Topology};
 
 /// Events with a lower rank come first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

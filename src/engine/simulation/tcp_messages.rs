@@ -6,7 +6,7 @@ mod connecting;
 
 use super::state::SimulationState;
 use super::{EventLoop, InFlight, ScheduledEvent};
-use crate::engine::cluster::NodeId;
+use crate::base::units::time::Time;
 use crate::engine::event_log::MessageStep;
 use crate::engine::monitoring::DropReason;
 use crate::engine::network::tcp::{
@@ -15,9 +15,9 @@ use crate::engine::network::tcp::{
 };
 use crate::engine::network::{Delivery, MessageKey, SendAttempt, Transport};
 use crate::engine::node_order::NodeIndex;
-use crate::engine::node_state::NodeFlag;
-use crate::engine::traits::{Detector, Topology};
-use crate::units::time::Time;
+use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{Detector, Topology};
+use crate::engine::simulation::node_state::NodeFlag;
 
 /// A message that is sent by TCP.
 #[derive(Clone, Copy, Debug)]

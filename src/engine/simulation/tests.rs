@@ -5,14 +5,14 @@ mod faults;
 use std::sync::{Arc, Mutex};
 
 use super::*;
-use crate::engine::cluster::NodeId;
+use crate::base::units::time::Span;
 use crate::engine::monitoring::{AtDeadline, CheckSchedule, HeartbeatTimestamp, VerdictPolicy};
 use crate::engine::network::LinkModel;
-use crate::engine::traits::{
+use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{
     Context, ElectionRole, FaultEffect, FaultTarget, HeartbeatArrival, MissedTimers,
 };
-use crate::latencies::LatencyDistribution;
-use crate::units::time::Span;
+use crate::model::latencies::LatencyDistribution;
 
 /// Two members and a monitor, at which all events happen at whole seconds.
 struct RecordingTopology {

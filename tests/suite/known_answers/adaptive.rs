@@ -1,4 +1,4 @@
-//! Detectors that learn from arrivals. What they calculate from given arrivals is tested in `src/detectors/`.
+//! Detectors that learn from arrivals. What they calculate from given arrivals is tested in `src/model/detectors/`.
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{self, Exponential, LogNormal};

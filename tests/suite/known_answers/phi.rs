@@ -1,4 +1,4 @@
-//! The phi accrual detector in simulations. What needs no run is tested in `src/detectors/phi/`.
+//! The phi accrual detector in simulations. What needs no run is tested in `src/model/detectors/phi/`.
 
 use super::answer_table::AnswerTable;
 use super::experiment::Distribution::{Constant, Toml};

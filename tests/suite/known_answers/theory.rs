@@ -1,4 +1,4 @@
-//! The formula of `src/theory/wrong_opinions.rs`, which `hbsim explain` uses, against simulations.
+//! The formula of `src/analysis/theory/wrong_opinions.rs`, which `hbsim explain` uses, against simulations.
 
 use hbsim::internals::{Scenario, wrong_opinions_per_pair_day};
 

@@ -4,15 +4,15 @@
 use std::sync::Arc;
 
 use super::*;
-use crate::engine::cluster::{Cluster, NodeId};
+use crate::base::units::time::Span;
 use crate::engine::monitoring::{
     AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, VerdictPolicy,
 };
 use crate::engine::outcome::Scorer;
 use crate::engine::outcome::run_outcome::{Cause, MissingCounts, Outcome, WrongOpinion};
+use crate::engine::protocol::cluster::{Cluster, NodeId};
+use crate::engine::protocol::{BlockedDirection, HeartbeatArrival, NetworkPartition, Properties, Watches};
 use crate::engine::rng::RandomStreams;
-use crate::engine::traits::{BlockedDirection, HeartbeatArrival, NetworkPartition, Properties, Watches};
-use crate::units::time::Span;
 
 #[derive(Clone)]
 struct TenSeconds;

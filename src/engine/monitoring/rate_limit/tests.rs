@@ -1,16 +1,16 @@
 //! An observer watches up to five subjects with a timeout of ten seconds.
 
 use super::*;
-use crate::detectors::timeout::Timeout;
-use crate::engine::cluster::Cluster;
+use crate::base::units::time::Span;
 use crate::engine::monitoring::verdict_policy::{MassFailureAlarm, VerdictRate};
 use crate::engine::monitoring::{
     AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, PauseGuard, VerdictPolicy,
 };
 use crate::engine::outcome::Scorer;
+use crate::engine::protocol::cluster::Cluster;
+use crate::engine::protocol::{Opinion, Properties, Watches};
 use crate::engine::rng::RandomStreams;
-use crate::engine::traits::{Opinion, Properties, Watches};
-use crate::units::time::Span;
+use crate::model::detectors::timeout::Timeout;
 
 const CLUSTER: Cluster = Cluster::monitored(5, 1);
 const OBSERVER: NodeIndex = NodeIndex(5);

@@ -2,8 +2,8 @@
 
 use std::collections::VecDeque;
 
-use crate::engine::traits::{Detector, HeartbeatArrival};
-use crate::units::time::Time;
+use crate::base::units::time::Time;
+use crate::engine::protocol::{Detector, HeartbeatArrival};
 
 /// The histories of all subjects of one observer, by their entry in the table.
 ///

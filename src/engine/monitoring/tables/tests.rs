@@ -1,7 +1,7 @@
 //! Compares a table with a detector that stores each pair separately. Both must find the same.
 
 use super::*;
-use crate::engine::cluster::Cluster;
+use crate::base::units::time::Span;
 use crate::engine::monitoring::verdict_policy::{MassFailureAlarm, VerdictRate};
 use crate::engine::monitoring::{
     AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, Notification, VerdictLimit,
@@ -9,9 +9,9 @@ use crate::engine::monitoring::{
 };
 use crate::engine::outcome::Scorer;
 use crate::engine::outcome::run_outcome::Outcome;
+use crate::engine::protocol::cluster::Cluster;
+use crate::engine::protocol::{Properties, Watches};
 use crate::engine::rng::{Random, RandomPurpose, RandomStreams};
-use crate::engine::traits::{Properties, Watches};
-use crate::units::time::Span;
 
 /// A timeout of ten seconds. If `can_shorten`, the send time of a heartbeat shortens it, so that deadlines
 /// can move earlier.

@@ -1,9 +1,9 @@
 use super::*;
+use crate::base::units::time::{Span, Time};
 use crate::engine::network::{BurstLoss, LinkOverride};
+use crate::engine::protocol::{DegradedLinks, Latency};
 use crate::engine::rng::Random;
-use crate::engine::traits::{DegradedLinks, Latency};
-use crate::latencies::LatencyDistribution;
-use crate::units::time::{Span, Time};
+use crate::model::latencies::LatencyDistribution;
 
 /// Each sample is different.
 #[derive(Debug)]

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use crate::base::units::time::Time;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::traits::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget, PauseScope};
-use crate::units::time::Time;
+use crate::engine::protocol::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget, PauseScope};
 
 /// The times at which faults start or end.
 pub(super) struct FaultTimes {

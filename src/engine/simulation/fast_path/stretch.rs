@@ -1,14 +1,14 @@
 //! Calculates the rounds of one exchange, and reports their heartbeats to the detectors.
 
-use crate::engine::exchange::{
-    Exchange, IntervalStart, ReceiverTimes, ReplyMeaning, RoundDeadline, RoundTimes,
-};
+use crate::base::units::time::{Span, Time};
 use crate::engine::monitoring::{FailureDetector, QuietPair};
 use crate::engine::network::StableLink;
 use crate::engine::node_order::NodeIndex;
+use crate::engine::protocol::exchange::{
+    Exchange, IntervalStart, ReceiverTimes, ReplyMeaning, RoundDeadline, RoundTimes,
+};
+use crate::engine::protocol::{Detector, HeartbeatArrival};
 use crate::engine::rng::RandomByTime;
-use crate::engine::traits::{Detector, HeartbeatArrival};
-use crate::units::time::{Span, Time};
 
 /// The link to one receiver.
 pub(super) struct QuietLink<'a> {

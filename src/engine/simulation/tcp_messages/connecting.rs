@@ -1,15 +1,15 @@
 //! Opens connections, and replaces those that are stuck.
 
 use super::{Occasion, TcpEvent, TcpMessage};
+use crate::base::units::range::MinMax;
+use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::MessageStep;
 use crate::engine::network::tcp::{ConnectionId, ConnectionPhase, Direction, Segment};
 use crate::engine::node_order::NodeIndex;
+use crate::engine::protocol::{Detector, Topology};
 use crate::engine::rng::RandomPurpose;
 use crate::engine::simulation::ScheduledEvent;
 use crate::engine::simulation::state::SimulationState;
-use crate::engine::traits::{Detector, Topology};
-use crate::units::range::MinMax;
-use crate::units::time::{Span, Time};
 
 impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     /// Whether a probe and its reply are themselves the handshake, as in a TCP health check.

@@ -1,7 +1,7 @@
 //! The effects of faults on a node, and of several faults at the same node.
 
 use super::*;
-use crate::engine::traits::{BlockedDirection, NetworkPartition, PauseEffect, PauseScope, ResumeOrder};
+use crate::engine::protocol::{BlockedDirection, NetworkPartition, PauseEffect, PauseScope, ResumeOrder};
 
 /// The lines about one node, from this second on.
 fn of_node(lines: &[String], name: &str, from: u64) -> Vec<String> {

@@ -1,0 +1,21 @@
+//! Simulates experiments: plans their runs, executes them on several threads, and stores the results, so that an interrupted
+//! experiment can be continued.
+
+mod cell_result;
+mod execute;
+mod journal;
+mod memory;
+mod plan;
+mod plausibility;
+mod precision;
+mod shard;
+
+pub(crate) use cell_result::CellResult;
+pub(crate) use execute::Runner;
+pub use journal::{Journal, encode_block};
+pub(crate) use journal::{JournalHeader, RunId};
+pub(crate) use memory::available_memory;
+pub(crate) use plan::{Plan, WorkUnit};
+pub use plausibility::is_plausible;
+pub use precision::PrecisionGoal;
+pub(crate) use shard::Shard;

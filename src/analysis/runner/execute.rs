@@ -1,0 +1,270 @@
+//! Simulates the runs of a plan on several threads and stores them in a journal. They are read back in the order of the plan,
+//! so the results do not depend on the number of threads.
+
+use std::collections::BTreeMap;
+use std::panic::resume_unwind;
+use std::sync::{Mutex, MutexGuard};
+
+use super::{CellResult, Journal, Plan, PrecisionGoal, Shard, WorkUnit};
+use crate::analysis::sampling::sample_together;
+use crate::analysis::single_run::run_together;
+use crate::base::error::Error;
+use crate::engine::control::RunControl;
+use crate::model::detectors::AnyDetector;
+use crate::model::metrics::{Metric, RunRecord, RunSink};
+use crate::model::scenario::Scenario;
+
+/// A plan, or one shard of it, ready to run.
+pub(crate) struct Runner<'a> {
+    /// The plan.
+    pub plan: &'a Plan,
+    /// The shard to execute.
+    pub shard: Shard,
+    /// The precision goal, if runs are added until it is met.
+    pub precision: Option<PrecisionGoal>,
+    /// The number of threads.
+    pub threads: usize,
+    /// Whether to simulate the first run of all groups, then the second, and so on. So all cells have results if the
+    /// execution is stopped early.
+    pub by_run: bool,
+    /// Replaces the detectors of the scenarios.
+    pub detector: Option<AnyDetector<'a>>,
+    /// Whether the first run of a scenario with rare faults also samples these.
+    pub samples_faults: bool,
+}
+
+/// What all threads share.
+struct SharedState<'a, 's> {
+    plan: &'a Plan,
+    journal: &'a mut Journal,
+    sinks: &'a mut [&'s mut dyn RunSink],
+    /// The units to simulate.
+    units: std::vec::IntoIter<WorkUnit>,
+    /// How many runs the sinks have received.
+    delivered: u32,
+    /// Finished runs that the sinks have not received yet.
+    early: BTreeMap<u32, RunRecord>,
+    error: Option<Error>,
+}
+
+impl Runner<'_> {
+    /// Runs the whole plan on one thread.
+    pub(crate) fn new(plan: &Plan) -> Runner<'_> {
+        Runner {
+            plan,
+            shard: Shard::ALL,
+            precision: None,
+            threads: 1,
+            by_run: false,
+            detector: None,
+            samples_faults: true,
+        }
+    }
+
+    /// Simulates all runs that the journal lacks. Only plans with one cell can have sinks; the journal then contains the
+    /// details, too.
+    pub(crate) fn run(
+        &self,
+        journal: &mut Journal,
+        control: &RunControl,
+        sinks: &mut [&mut dyn RunSink],
+    ) -> Result<(), Error> {
+        let mut state = Mutex::new(self.state(journal, sinks));
+        let mut groups: Vec<u32> = (0..self.plan.groups()).collect();
+        loop {
+            let shared = state.get_mut().unwrap_or_else(|poisoned| poisoned.into_inner());
+            shared.deliver()?;
+            let (mut units, mut unfinished) = (Vec::new(), Vec::new());
+            for group in groups {
+                let missing = self.missing_units(group, shared.journal)?;
+                unfinished.extend((!missing.is_empty()).then_some(group));
+                units.extend(missing);
+            }
+            if units.is_empty() {
+                return Ok(());
+            }
+            if self.by_run {
+                units.sort_by_key(|unit| unit.run);
+            }
+            let work = units.iter().map(|unit| self.work(unit.group)).sum();
+            control.plan(work);
+            (shared.units, groups) = (units.into_iter(), unfinished);
+            on_threads(self.threads, || self.simulate_units(&state, control));
+            let shared = state.get_mut().unwrap_or_else(|poisoned| poisoned.into_inner());
+            shared.error.take().map_or(Ok(()), Err)?;
+        }
+    }
+
+    /// Passes the finished runs to the sinks, without simulating any.
+    pub(crate) fn deliver_finished(
+        &self,
+        journal: &mut Journal,
+        sinks: &mut [&mut dyn RunSink],
+    ) -> Result<(), Error> {
+        self.state(journal, sinks).deliver()
+    }
+
+    fn state<'a, 's>(
+        &'a self,
+        journal: &'a mut Journal,
+        sinks: &'a mut [&'s mut dyn RunSink],
+    ) -> SharedState<'a, 's> {
+        let (units, early) = (Vec::new().into_iter(), BTreeMap::new());
+        SharedState { plan: self.plan, journal, sinks, units, delivered: 0, early, error: None }
+    }
+
+    /// The units of a group that are not finished. With a precision goal, this can be repeated: each round doubles the number
+    /// of runs.
+    pub(crate) fn missing_units(&self, group: u32, journal: &mut Journal) -> Result<Vec<WorkUnit>, Error> {
+        let plan = self.plan;
+        let missing = |replications: u32, journal: &Journal| -> Vec<WorkUnit> {
+            let units = (0..replications).map(|run| WorkUnit { group, run });
+            let is_finished = |unit: &WorkUnit| {
+                plan.cells_in_group(group).iter().all(|cell| journal.contains(plan.run_id(*cell, unit.run)))
+            };
+            let is_ours = |unit: &WorkUnit| {
+                plan.shard_of(*unit, self.shard.count, self.precision.is_some()) == self.shard
+            };
+            units.filter(|unit| is_ours(unit) && !is_finished(unit)).collect()
+        };
+        let mut replications = plan.replications(group);
+        let mut units = missing(replications, journal);
+        if let Some(precision) = &self.precision
+            && units.is_empty()
+            && self.needs_more_runs(group, journal)?
+        {
+            while units.is_empty()
+                && let Some(more) = precision.next_round(replications)
+            {
+                replications = more;
+                units = missing(replications, journal);
+            }
+        }
+        Ok(units)
+    }
+
+    /// Whether a cell of the group is not precise enough.
+    fn needs_more_runs(&self, group: u32, journal: &mut Journal) -> Result<bool, Error> {
+        for cell in self.plan.cells_in_group(group) {
+            if CellResult::read(self.plan, *cell, self.precision.as_ref(), journal)?.needs_more_runs {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// The estimated work of one run of a group, in microseconds.
+    fn work(&self, group: u32) -> u64 {
+        (self.plan.cost(group).seconds(1, 1) * 1e6).max(1.0) as u64
+    }
+
+    /// Simulates units until none is left.
+    fn simulate_units(&self, state: &Mutex<SharedState<'_, '_>>, control: &RunControl) {
+        let _others_stop = StopOnPanic(control);
+        // Keep the scenarios of the last group: neighbouring units are mostly of the same group.
+        let mut current_group = None;
+        loop {
+            let Some(unit) = lock(state).units.next() else { return };
+            let simulated = self.simulate(unit, &mut current_group, control);
+            let mut state = lock(state);
+            if let Err(error) = simulated.and_then(|records| state.store(unit, records)) {
+                // Keep the first error; later ones follow from it.
+                state.error.get_or_insert(error);
+                control.stop();
+                return;
+            }
+        }
+    }
+
+    fn simulate(
+        &self,
+        unit: WorkUnit,
+        current_group: &mut Option<(u32, Vec<Scenario>)>,
+        control: &RunControl,
+    ) -> Result<Vec<RunRecord>, Error> {
+        if current_group.as_ref().is_none_or(|(group, _)| *group != unit.group) {
+            let cells = self.plan.cells_in_group(unit.group).iter();
+            let read = cells.map(|cell| self.plan.scenario(*cell)).collect::<Result<_, _>>();
+            *current_group = Some((unit.group, read?));
+        }
+        let scenarios: Vec<&Scenario> = current_group.iter().flat_map(|(_, scenarios)| scenarios).collect();
+        let control = control.with_work(self.work(unit.group));
+        let records =
+            run_together(&scenarios, self.detector, self.plan.counts_by_second(), unit.run, &control);
+        let mut records = records.ok_or_else(Error::interrupted)?;
+        if self.samples_faults && unit.run == 0 && scenarios[0].has_rare_faults() {
+            let rates = sample_together(&scenarios, Metric::FalsePositives, &control)?;
+            records.iter_mut().zip(rates).for_each(|(record, rate)| record.long_term = Some(Box::new(rate)));
+        }
+        Ok(records)
+    }
+}
+
+impl SharedState<'_, '_> {
+    /// Stores the runs of a unit.
+    fn store(&mut self, unit: WorkUnit, records: Vec<RunRecord>) -> Result<(), Error> {
+        for (cell, mut record) in self.plan.cells_in_group(unit.group).iter().zip(records) {
+            let id = self.plan.run_id(*cell, unit.run);
+            if self.sinks.is_empty() {
+                record.drop_details();
+            }
+            let is_needed = self.sinks.is_empty() || self.journal.is_on_disk();
+            if is_needed && !self.journal.contains(id) {
+                self.journal.add(id, &record)?;
+            }
+            if !self.sinks.is_empty() {
+                self.early.insert(unit.run, record);
+            }
+        }
+        self.deliver()
+    }
+
+    /// Passes all runs to the sinks that are next in order.
+    fn deliver(&mut self) -> Result<(), Error> {
+        while !self.sinks.is_empty() {
+            let id = self.plan.run_id(0, self.delivered);
+            let mut record = match self.early.remove(&self.delivered) {
+                Some(record) => record,
+                None if self.journal.contains(id) => self.journal.record(id, &self.plan.scenario(0)?)?,
+                None => break,
+            };
+            self.sinks.iter_mut().try_for_each(|sink| sink.add(&record))?;
+            if !self.journal.is_on_disk() {
+                // Only files keep the details.
+                record.drop_details();
+                self.journal.add(id, &record)?;
+            }
+            self.delivered += 1;
+        }
+        Ok(())
+    }
+}
+
+/// Stops the other threads if this one panics.
+struct StopOnPanic<'a>(&'a RunControl);
+
+impl Drop for StopOnPanic<'_> {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            self.0.stop();
+        }
+    }
+}
+
+/// Does the same work on several threads. If the system does not allow so many, on as many as it allows.
+pub(crate) fn on_threads(threads: usize, work: impl Fn() + Sync) {
+    std::thread::scope(|scope| {
+        let start = |_| std::thread::Builder::new().spawn_scoped(scope, &work).ok();
+        let workers: Vec<_> = (1..threads).map_while(start).collect();
+        work();
+        for worker in workers {
+            // Pass a panic of the worker on.
+            worker.join().unwrap_or_else(|cause| resume_unwind(cause));
+        }
+    });
+}
+
+/// A panic of another thread is reported where the threads are joined.
+pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(|poisoned| poisoned.into_inner())
+}

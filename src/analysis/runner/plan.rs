@@ -1,0 +1,311 @@
+//! Plans an experiment: its cells, and the groups of cells that share their traffic.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+use super::execute::{lock, on_threads};
+use super::{RunId, Shard};
+use crate::analysis::cost::DetectorCost;
+use crate::analysis::cost::RunCost;
+use crate::analysis::single_run::{MAX_TOGETHER, ScenarioRunner};
+use crate::base::config::{Document, InputFile, InputFiles};
+use crate::base::error::Error;
+use crate::engine::outcome::digest::Digest;
+use crate::model::scenario::Scenario;
+use crate::model::sweep::{Sweep, SweepAxis};
+
+/// What to simulate: the cells of an experiment. Each cell is a scenario with its runs.
+pub(crate) struct Plan {
+    source: CellSource,
+    cells: Vec<PlannedCell>,
+    groups: Vec<TrafficGroup>,
+    /// The cell numbers, ordered by group.
+    grouped_cells: Vec<u32>,
+    files: Vec<InputFile>,
+    by_second: bool,
+}
+
+/// Where the scenarios come from.
+enum CellSource {
+    Scenarios(Vec<Scenario>),
+    /// The scenarios are read again when needed, so that a sweep of 100,000 cells needs little memory.
+    Sweep {
+        base: Document,
+        input_files: InputFiles,
+        sweep: Sweep,
+    },
+}
+
+/// One simulation of a group. It gives a run for each cell of the group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct WorkUnit {
+    /// The number of the group, from 0.
+    pub group: u32,
+    /// The number of the run, from 0.
+    pub run: u32,
+}
+
+/// One cell.
+#[derive(Clone, Copy, Debug)]
+struct PlannedCell {
+    /// Its position in the product of all axes.
+    combination: u32,
+    group: u32,
+    has_too_short_timeout: bool,
+}
+
+/// Cells that differ only in failure detection, so one simulation of the traffic serves all of them.
+#[derive(Clone, Debug)]
+struct TrafficGroup {
+    /// The range of its cells in [`Plan::grouped_cells`].
+    cells: Range<usize>,
+    replications: u32,
+    cost: RunCost,
+}
+
+/// What the plan needs to know of a scenario.
+struct CellSummary {
+    combination: u32,
+    has_too_short_timeout: bool,
+    traffic: TrafficKey,
+    replications: u32,
+    cost: (RunCost, DetectorCost),
+    files: Vec<InputFile>,
+}
+
+/// Identifies the traffic of a cell.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum TrafficKey {
+    /// Shared with all cells that have the same digest.
+    Shared(Digest),
+    /// Only this combination has it.
+    Unique(u32),
+}
+
+/// The number of cells that a thread reads at a time.
+const CELLS_PER_STEP: u64 = 64;
+
+impl Plan {
+    /// Plans a list of scenarios. `by_second` says whether to count messages for each second.
+    pub(crate) fn of_scenarios(scenarios: Vec<Scenario>, by_second: bool) -> Plan {
+        let may_share = scenarios.len() > 1;
+        let cells = (0..).zip(&scenarios);
+        let cells = cells.map(|(number, scenario)| CellSummary::of(number, scenario, may_share, by_second));
+        let cells = cells.collect();
+        Plan { by_second, ..Plan::group_by_traffic(CellSource::Scenarios(scenarios), cells) }
+    }
+
+    /// Plans a sweep over `base`. Reads all cells, so that an error in any of them is reported before the first run.
+    pub(crate) fn of_sweep(base: Document, input_files: InputFiles, sweep: Sweep) -> Result<Plan, Error> {
+        let cells = read_all_cells(&base, &input_files, &sweep)?;
+        sweep.cells(&base, &input_files).check_filters(!cells.is_empty())?;
+        Ok(Plan::group_by_traffic(CellSource::Sweep { base, input_files, sweep }, cells))
+    }
+
+    /// Plans one of several scenarios that become known one after the other. `number` keeps their runs apart.
+    pub(crate) fn of_step(number: u32, scenario: Scenario) -> Plan {
+        let cell = CellSummary::of(number, &scenario, false, false);
+        Plan::group_by_traffic(CellSource::Scenarios(vec![scenario]), vec![cell])
+    }
+
+    /// Groups the cells that share their traffic.
+    fn group_by_traffic(mut source: CellSource, summaries: Vec<CellSummary>) -> Plan {
+        let traffic = |cell: &u32| summaries[*cell as usize].traffic;
+        let mut by_traffic: Vec<u32> = (0..summaries.len() as u32).collect();
+        by_traffic.sort_unstable_by_key(|cell| (traffic(cell), *cell));
+        // Order the groups by their first cells, so that the results appear roughly in the order of the cells.
+        let same_traffic = by_traffic.chunk_by(|one, other| traffic(one) == traffic(other));
+        let mut groups: Vec<&[u32]> = same_traffic.flat_map(|cells| cells.chunks(MAX_TOGETHER)).collect();
+        groups.sort_unstable_by_key(|cells| cells[0]);
+        let planned = |summary: &CellSummary| PlannedCell {
+            combination: summary.combination,
+            group: 0,
+            has_too_short_timeout: summary.has_too_short_timeout,
+        };
+        let mut cells: Vec<PlannedCell> = summaries.iter().map(planned).collect();
+        let (mut planned_groups, mut grouped_cells) = (Vec::new(), Vec::with_capacity(summaries.len()));
+        for (number, group) in (0..).zip(groups) {
+            group.iter().for_each(|cell| cells[*cell as usize].group = number);
+            let first = &summaries[group[0] as usize];
+            let costs = group.iter().map(|cell| summaries[*cell as usize].cost);
+            planned_groups.push(TrafficGroup {
+                cells: grouped_cells.len()..grouped_cells.len() + group.len(),
+                replications: first.replications,
+                cost: RunCost::combined(costs),
+            });
+            grouped_cells.extend(group);
+        }
+        let mut names = BTreeSet::new();
+        let mut files: Vec<InputFile> = summaries.into_iter().flat_map(|summary| summary.files).collect();
+        files.retain(|file| names.insert(file.name.clone()));
+        if let CellSource::Sweep { input_files, .. } = &mut source {
+            // A file that changes during the sweep has no effect.
+            *input_files = InputFiles::from_files(files.clone());
+        }
+        Plan { source, cells, groups: planned_groups, grouped_cells, files, by_second: false }
+    }
+
+    /// The number of cells.
+    pub(crate) fn cells(&self) -> u32 {
+        self.cells.len() as u32
+    }
+
+    /// The number of groups.
+    pub(crate) fn groups(&self) -> u32 {
+        self.groups.len() as u32
+    }
+
+    /// The axes of a sweep, in the order of their columns.
+    pub(crate) fn axes(&self) -> &[SweepAxis] {
+        match &self.source {
+            CellSource::Scenarios(_) => &[],
+            CellSource::Sweep { sweep, .. } => sweep.axes(),
+        }
+    }
+
+    /// The keys that a sweep varies, in the order of their columns.
+    pub(crate) fn columns(&self) -> Vec<String> {
+        match &self.source {
+            CellSource::Scenarios(_) => Vec::new(),
+            CellSource::Sweep { sweep, .. } => sweep.columns(),
+        }
+    }
+
+    /// The values of a cell in these columns.
+    pub(crate) fn labels(&self, cell: u32) -> Vec<String> {
+        match &self.source {
+            CellSource::Scenarios(_) => Vec::new(),
+            CellSource::Sweep { sweep, .. } => sweep.labels(self.combination_of(cell).into()),
+        }
+    }
+
+    /// The scenario of a cell.
+    pub(crate) fn scenario(&self, cell: u32) -> Result<Scenario, Error> {
+        match &self.source {
+            CellSource::Scenarios(scenarios) => Ok(scenarios[cell as usize].clone()),
+            CellSource::Sweep { base, input_files, sweep } => {
+                let document = sweep.document(base, self.combination_of(cell).into())?;
+                Scenario::read(&document, input_files.clone())
+            }
+        }
+    }
+
+    /// The position of a cell in the product of all axes.
+    pub(crate) fn combination_of(&self, cell: u32) -> u32 {
+        self.cells[cell as usize].combination
+    }
+
+    /// Whether the timeout of a cell expires between two heartbeats.
+    pub(crate) fn has_too_short_timeout(&self, cell: u32) -> bool {
+        self.cells[cell as usize].has_too_short_timeout
+    }
+
+    /// Identifies a run of a cell.
+    pub(crate) fn run_id(&self, cell: u32, run: u32) -> RunId {
+        RunId { combination: self.combination_of(cell), run }
+    }
+
+    /// The cells of a group, in order.
+    pub(crate) fn cells_in_group(&self, group: u32) -> &[u32] {
+        &self.grouped_cells[self.groups[group as usize].cells.clone()]
+    }
+
+    /// The group of a cell.
+    pub(crate) fn group_of(&self, cell: u32) -> u32 {
+        self.cells[cell as usize].group
+    }
+
+    /// The number of runs of each cell of a group.
+    pub(crate) fn replications(&self, group: u32) -> u32 {
+        self.groups[group as usize].replications
+    }
+
+    /// The estimated cost of one run of a group.
+    pub(crate) fn cost(&self, group: u32) -> &RunCost {
+        &self.groups[group as usize].cost
+    }
+
+    /// Whether to count messages for each second.
+    pub(crate) fn counts_by_second(&self) -> bool {
+        self.by_second
+    }
+
+    /// The shard, out of `count`, that executes a unit. With `keep_groups_together` all runs of a group are in one
+    /// shard, because their number depends on their results.
+    pub(crate) fn shard_of(&self, unit: WorkUnit, count: u32, keep_groups_together: bool) -> Shard {
+        let WorkUnit { group, run } = unit;
+        let index = match keep_groups_together {
+            true => u64::from(group),
+            false => u64::from(group) * u64::from(self.replications(group)) + u64::from(run),
+        };
+        Shard { number: (index % u64::from(count)) as u32 + 1, count }
+    }
+
+    /// The input files of all scenarios, without duplicates.
+    pub(crate) fn files(&self) -> &[InputFile] {
+        &self.files
+    }
+}
+
+impl CellSummary {
+    fn of(combination: u32, scenario: &Scenario, may_share: bool, by_second: bool) -> CellSummary {
+        let traffic = if may_share { scenario.traffic_key() } else { None };
+        let shared = |text: String| TrafficKey::Shared(Digest::from_text(&text));
+        CellSummary {
+            combination,
+            has_too_short_timeout: scenario.has_too_short_timeout(),
+            traffic: traffic.map_or(TrafficKey::Unique(combination), shared),
+            replications: scenario.replications,
+            cost: RunCost::with_detector_cost(&ScenarioRunner { scenario, by_second }),
+            files: scenario.files.clone(),
+        }
+    }
+}
+
+/// Reads a combination of a sweep; `None` if a condition excludes it.
+fn read_cell(
+    base: &Document,
+    input_files: &InputFiles,
+    sweep: &Sweep,
+    combination: u64,
+) -> Result<Option<CellSummary>, Error> {
+    // If every axis changes the traffic, no two cells share it.
+    let may_share = sweep.axes().iter().any(SweepAxis::changes_detection_only);
+    let scenario = sweep.scenario(base, input_files, combination)?;
+    Ok(scenario.map(|scenario| CellSummary::of(combination as u32, &scenario, may_share, false)))
+}
+
+/// Reads all cells of a sweep on all cores. If several have errors, returns the first in the order of the sweep.
+fn read_all_cells(
+    base: &Document,
+    input_files: &InputFiles,
+    sweep: &Sweep,
+) -> Result<Vec<CellSummary>, Error> {
+    let (next, failed) = (AtomicU64::new(0), AtomicBool::new(false));
+    let steps = Mutex::new(BTreeMap::new());
+    on_threads(std::thread::available_parallelism().map_or(1, usize::from), || {
+        while !failed.load(Ordering::Relaxed) {
+            let first = next.fetch_add(CELLS_PER_STEP, Ordering::Relaxed);
+            if first >= sweep.combinations() {
+                return;
+            }
+            let combinations = first..(first + CELLS_PER_STEP).min(sweep.combinations());
+            let cells =
+                combinations.filter_map(|position| read_cell(base, input_files, sweep, position).transpose());
+            let cells: Result<Vec<CellSummary>, Error> = cells.collect();
+            failed.fetch_or(cells.is_err(), Ordering::Relaxed);
+            lock(&steps).insert(first, cells);
+        }
+    });
+    let steps = steps.into_inner().unwrap_or_else(|poisoned| poisoned.into_inner());
+    let mut cells = Vec::new();
+    for step in steps.into_values() {
+        cells.extend(step?);
+    }
+    Ok(cells)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,90 @@
+//! Tests which cells form a group and which shard executes a unit.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use super::{Plan, WorkUnit};
+use crate::analysis::single_run::MAX_TOGETHER;
+use crate::base::config::{Assignment, Document};
+use crate::model::sweep::Sweep;
+
+const SMALL: &str = "duration = \"1m\"\ncluster = { nodes = 5 }\ntopology = { kind = \"centralized\" }\n\
+                     detector = { kind = \"timeout\", timeout = \"3s\" }\n";
+
+fn plan(topology: &str, sweeps: &[&str]) -> Result<Plan, String> {
+    let mut document = Document::parse("small", SMALL).expect("it is TOML");
+    document.set(&format!("topology={topology}")).expect("it can be set");
+    let sweeps: Vec<_> =
+        sweeps.iter().map(|axis| Assignment::parse("--sweep", axis).expect("an axis")).collect();
+    let sweep = Sweep::extract(&mut document, &sweeps, &[])?;
+    Ok(Plan::of_sweep(document, Path::new("no-such-folder").into(), sweep)?)
+}
+
+/// The cells of each group.
+fn groups(topology: &str, sweeps: &[&str]) -> Vec<Vec<u32>> {
+    let plan = plan(topology, sweeps).expect("all cells are valid");
+    (0..plan.groups()).map(|group| plan.cells_in_group(group).to_vec()).collect()
+}
+
+const ONE_MONITOR: &str = "{ kind = \"centralized\" }";
+/// Monitors send each other their votes, so the traffic depends on the detector.
+const QUORUM: &str = "{ kind = \"centralized\", monitors = 3, quorum = 2 }";
+
+#[test]
+fn cells_that_differ_only_in_detection_form_a_group() {
+    let detectors = "detector.timeout=2s,3s";
+    let traffics = "topology.interval=500ms,1s";
+    for (topology, sweeps, expected) in [
+        (ONE_MONITOR, &[detectors][..], vec![vec![0, 1]]),
+        (ONE_MONITOR, &[traffics], vec![vec![0], vec![1]]),
+        (ONE_MONITOR, &[traffics, detectors], vec![vec![0, 1], vec![2, 3]]),
+        // The slow axis changes detection: the cells of a group are not adjacent.
+        (ONE_MONITOR, &[detectors, traffics], vec![vec![0, 2], vec![1, 3]]),
+        (ONE_MONITOR, &["verdict.confirm_after=0s,1s", detectors], vec![vec![0, 1, 2, 3]]),
+        (ONE_MONITOR, &["seed=1,2", detectors], vec![vec![0, 1], vec![2, 3]]),
+        (ONE_MONITOR, &["replications=3,4", detectors], vec![vec![0, 1], vec![2, 3]]),
+        (QUORUM, &[detectors], vec![vec![0], vec![1]]),
+    ] {
+        assert_eq!(groups(topology, sweeps), expected, "{topology} {sweeps:?}");
+    }
+}
+
+#[test]
+fn large_groups_are_split() {
+    let sizes: Vec<usize> =
+        groups(ONE_MONITOR, &["detector.timeout=1s..150s step 1s"]).iter().map(Vec::len).collect();
+    assert_eq!(sizes, [MAX_TOGETHER, MAX_TOGETHER, 150 - 2 * MAX_TOGETHER]);
+}
+
+#[test]
+fn the_first_error_is_reported() {
+    // From about the 200th cell on, the warm-up is as long as the run.
+    let error = plan(ONE_MONITOR, &["warmup=1s..2m log 400"]).err().expect("many cells are wrong");
+    assert!(
+        error.contains("must be shorter than duration") && error.contains("in the cell warmup = 1m 600ms"),
+        "{error}"
+    );
+}
+
+#[test]
+fn shards_split_the_work_without_overlap() {
+    let plan = plan(ONE_MONITOR, &["topology.interval=100ms..1s log 7", "replications=10"]);
+    let plan = plan.expect("all cells are valid");
+    for (count, together) in [(1, false), (3, false), (16, false), (3, true), (16, true)] {
+        let mut work: BTreeMap<u32, Vec<WorkUnit>> = BTreeMap::new();
+        let units = |group| (0..plan.replications(group)).map(move |run| WorkUnit { group, run });
+        for unit in (0..plan.groups()).flat_map(units) {
+            let shard = plan.shard_of(unit, count, together);
+            assert!((1..=count).contains(&shard.number) && shard.count == count);
+            work.entry(shard.number).or_default().push(unit);
+        }
+        assert_eq!(work.values().map(Vec::len).sum::<usize>(), 70);
+        if together {
+            // All ten runs of a cell are in the same shard.
+            assert!(work.values().all(|units| units.len().is_multiple_of(10)));
+        } else {
+            let sizes = work.values().map(Vec::len);
+            assert!(work.len() == count as usize && sizes.clone().max() <= sizes.min().map(|min| min + 1));
+        }
+    }
+}

@@ -1,0 +1,114 @@
+//! What a fault does, and to nodes of which role.
+
+use super::trials::{Trial, TrialEvent};
+use crate::engine::protocol::cluster::{NodeId, NodeRole};
+use crate::engine::protocol::{FaultEffect, FaultTarget};
+use crate::model::logs::ReplayKind;
+use crate::model::scenario::Scenario;
+
+/// An effect, and the targets that it can have. These have the same role, and are equally likely.
+#[derive(Clone)]
+pub(super) struct Exposure {
+    effect: FaultEffect,
+    /// The targets of each item are affected together.
+    targets: Vec<Vec<FaultTarget>>,
+    /// `None` for groups of nodes, and for links.
+    pub role: Option<NodeRole>,
+}
+
+impl Exposure {
+    /// A pause and an outage of a node of each role.
+    pub(super) fn pauses_and_outages(scenario: &Scenario) -> Vec<Exposure> {
+        let nodes: Vec<_> =
+            (0..scenario.cluster().nodes()).map(|node| vec![FaultTarget::Node(NodeId(node))]).collect();
+        let effects = [FaultEffect::pause(), FaultEffect::outage()];
+        effects.iter().flat_map(|effect| Exposure::by_role(effect, &nodes, scenario)).collect()
+    }
+
+    /// Divides the targets of a fault by their role. Leading is a role, too.
+    pub(super) fn by_role(
+        effect: &FaultEffect,
+        targets: &[Vec<FaultTarget>],
+        scenario: &Scenario,
+    ) -> Vec<Exposure> {
+        let cluster = scenario.cluster();
+        let role_of = |targets: &Vec<FaultTarget>| match targets[..] {
+            [FaultTarget::Node(node)] => Some(cluster.role(node)),
+            [FaultTarget::Leader] => Some(NodeRole::Member),
+            _ => None,
+        };
+        let mut exposures = Vec::new();
+        for role in NodeRole::ALL.map(Some).into_iter().chain([None]) {
+            let exposure = |targets| Exposure { effect: effect.clone(), targets, role };
+            let of_role: Vec<_> =
+                targets.iter().filter(|targets| role_of(targets) == role).cloned().collect();
+            if of_role.len() == cluster.members as usize && scenario.topology_properties().elects_leader {
+                let followers = (0..cluster.members - 1).map(|number| vec![FaultTarget::Follower(number)]);
+                exposures.extend([exposure(vec![vec![FaultTarget::Leader]]), exposure(followers.collect())]);
+            } else {
+                exposures.push(exposure(of_role));
+            }
+        }
+        exposures.retain(|exposure| exposure.count() > 0);
+        exposures
+    }
+
+    /// The number of its targets.
+    pub(super) fn count(&self) -> usize {
+        self.targets.len()
+    }
+
+    /// Whether both are the same pause or the same partition of the same nodes.
+    pub(super) fn is_same(&self, other: &Exposure) -> bool {
+        let has_same_effect = match (&self.effect, &other.effect) {
+            (FaultEffect::Pause(one), FaultEffect::Pause(other)) => one == other,
+            (FaultEffect::Partition(one), FaultEffect::Partition(other)) => one == other,
+            _ => false,
+        };
+        has_same_effect && self.targets == other.targets
+    }
+
+    /// What a log would call it, if it silences a node.
+    pub(super) fn kind(&self) -> Option<ReplayKind> {
+        match self.effect {
+            FaultEffect::Pause(_) => Some(ReplayKind::Pause),
+            FaultEffect::Partition(_) => Some(ReplayKind::Outage),
+            _ => None,
+        }
+    }
+
+    /// The packet loss that it adds.
+    pub(super) fn loss(&self) -> Option<f64> {
+        match &self.effect {
+            FaultEffect::Degradation(degradation) => Some(degradation.loss),
+            _ => None,
+        }
+    }
+
+    /// How many targets can have a fault at the same time, and hardly change whether another one survives its own.
+    pub(super) fn independent_targets(&self) -> usize {
+        if self.role == Some(NodeRole::Member) { (self.count() / 16).clamp(1, 8) } else { 1 }
+    }
+
+    /// Faults of that many targets, which are far apart. They start in different phases of an `interval`.
+    pub(super) fn simultaneous_trials(&self, number: usize, length: f64, interval: f64) -> Trial {
+        let count = self.independent_targets();
+        let trial = |other: usize| {
+            let start = interval * other as f64 / count as f64;
+            let events = self.trial(number + other * self.count() / count, length);
+            events.into_iter().map(move |event| TrialEvent { start, ..event })
+        };
+        (0..count).flat_map(trial).collect()
+    }
+
+    /// A fault of this length. Consecutive numbers choose different targets.
+    pub(super) fn trial(&self, number: usize, length: f64) -> Trial {
+        let event = |target: &FaultTarget| TrialEvent {
+            start: 0.0,
+            length,
+            target: *target,
+            effect: self.effect.clone(),
+        };
+        self.targets[number % self.count()].iter().map(event).collect()
+    }
+}

@@ -1,0 +1,152 @@
+//! Finds the longest fault that causes no false positive.
+
+use super::FaultSampler;
+use super::exposure::Exposure;
+use super::trials::RunKey;
+use crate::analysis::theory::Watch;
+use crate::base::error::Error;
+use crate::base::units::numbers::round_to_two_digits;
+use crate::engine::protocol::cluster::NodeRole;
+use crate::model::logs::ReplayKind;
+use crate::model::metrics::Survival;
+
+/// The lengths that are tried double after this many steps. Each step adds about 4 %.
+const STEPS_TO_DOUBLE: i32 = 16;
+
+/// Even a first look at a length has this many trials, if one run can hold them.
+const MIN_TRIALS: usize = 4;
+
+fn length_at(step: i32) -> f64 {
+    libm::exp2(f64::from(step) / f64::from(STEPS_TO_DOUBLE))
+}
+
+fn step_below(length: f64) -> i32 {
+    (libm::log2(length) * f64::from(STEPS_TO_DOUBLE)).floor() as i32
+}
+
+/// The search shows no more than two digits.
+fn rounded_down(length: f64) -> f64 {
+    let unit = libm::exp10(libm::log10(length).floor() - 1.0);
+    if length.is_normal() { round_to_two_digits((length / unit).floor() * unit) } else { length }
+}
+
+impl FaultSampler<'_> {
+    /// The longest pause and the longest outage that any single node may have, if no packet is lost by chance.
+    pub(crate) fn survival(&mut self) -> Result<Survival, Error> {
+        Ok(Survival {
+            pause: rounded_down(self.survived_by(ReplayKind::Pause, |_| true)?),
+            outage: rounded_down(self.survived_by(ReplayKind::Outage, |_| true)?),
+        })
+    }
+
+    /// Whether every node survives a pause and an outage of this length. That is much faster to find out.
+    pub(crate) fn survives(&mut self, length: f64) -> Result<bool, Error> {
+        let exposures = Exposure::pauses_and_outages(self.scenario).len();
+        for trials in [1, self.trials_of_proof()] {
+            for exposure in 0..exposures {
+                if self.is_harmful(exposure, length * length_at(1), trials)? {
+                    return Ok(false);
+                }
+            }
+        }
+        Ok(true)
+    }
+
+    /// The longest harmless length of one kind of fault, for some roles.
+    pub(super) fn survived_by(
+        &mut self,
+        kind: ReplayKind,
+        counts: fn(NodeRole) -> bool,
+    ) -> Result<f64, Error> {
+        let mut shortest = f64::INFINITY;
+        for (position, exposure) in Exposure::pauses_and_outages(self.scenario).iter().enumerate() {
+            if exposure.kind() == Some(kind) && exposure.role.is_some_and(counts) {
+                shortest = shortest.min(self.survived(position)?);
+            }
+        }
+        Ok(shortest)
+    }
+
+    /// The longest harmless length of an exposure; infinite if none was harmful.
+    pub(super) fn survived(&mut self, exposure: usize) -> Result<f64, Error> {
+        if self.effort.proof == 0.0 {
+            let watch = Watch::of(self.scenario);
+            self.survived.insert(exposure, (watch.timeout - watch.gap).max(0.0));
+        } else if !self.survived.contains_key(&exposure) {
+            let length = match self.first_harmful_step(exposure)? {
+                Some(step) => self.harmless_below(exposure, step)?,
+                None => f64::INFINITY,
+            };
+            self.survived.insert(exposure, length);
+        }
+        Ok(self.survived[&exposure])
+    }
+
+    /// The longest fault that is simulated. Longer ones count as this long.
+    pub(super) fn longest_trial(&self) -> f64 {
+        let reaction = self.trials.spacing.reaction;
+        self.trials.affordable(self.effort.usual / 100.0).clamp(16.0 * reaction, 1024.0 * reaction)
+    }
+
+    /// How many trials must show that a length is harmless.
+    fn trials_of_proof(&self) -> usize {
+        let affordable = self.trials.affordable(self.effort.proof / 32.0) / self.trials.spacing.reaction;
+        affordable.clamp(64.0 * self.effort.proof, 256.0) as usize
+    }
+
+    /// Tries longer and longer faults. A bisection would not do: a monitor that is replaced in a long pause may do harm
+    /// only after a shorter one.
+    fn first_harmful_step(&mut self, exposure: usize) -> Result<Option<i32>, Error> {
+        let (watch, reaction) = (Watch::of(self.scenario), self.trials.spacing.reaction);
+        let is_member = self.exposures[exposure].role == Some(NodeRole::Member);
+        let stride = if is_member { 4 } else { 1 };
+        let mut step = step_below(0.7 * (watch.timeout - watch.gap).max(watch.gap / 8.0));
+        step -= step.rem_euclid(stride);
+        while length_at(step) <= 16.0 * reaction {
+            if self.is_harmful(exposure, length_at(step), 1)? {
+                return Ok(Some(step));
+            }
+            step += if length_at(step) < reaction { stride } else { STEPS_TO_DOUBLE };
+        }
+        Ok(None)
+    }
+
+    /// Shortens a harmful fault until it is harmless in many trials.
+    fn harmless_below(&mut self, exposure: usize, harmful: i32) -> Result<f64, Error> {
+        let trials = self.trials_of_proof();
+        // A fault that is this much shorter can still be harmful in a phase of the heartbeats that no trial had.
+        let margin = 4.0 * Watch::of(self.scenario).gap / trials as f64;
+        let mut length = length_at(harmful - 1);
+        while length > margin && self.is_harmful(exposure, length, trials)? {
+            length = (length * length_at(-1)).min(length - margin / 2.0);
+        }
+        Ok((length - margin).max(0.0))
+    }
+
+    /// Whether one of at least this many trials causes a false positive.
+    fn is_harmful(&mut self, position: usize, length: f64, trials: usize) -> Result<bool, Error> {
+        let exposure = &self.exposures[position];
+        let at_once = exposure.independent_targets();
+        let turns = trials.max(MIN_TRIALS).div_ceil(at_once);
+        let mut per_run = self.trials.per_run(exposure.count() / at_once).min(turns);
+        let runs = if trials == 1 { 1 } else { turns.div_ceil(per_run) };
+        // A fault of a monitor tries the phases of all its members at once.
+        if exposure.role.is_some_and(|role| role != NodeRole::Member) && self.scenario.cluster().members >= 8
+        {
+            per_run = 1;
+        }
+        let mut key = RunKey::COMMON.with(position as u64).with(length.to_bits());
+        (key.is_common, key.is_lossless) = (trials == 1, true);
+        let gap = Watch::of(self.scenario).gap;
+        for run in 0..runs {
+            let key = key.with(run as u64);
+            let first = self.trials.random(key).below(exposure.count() as u32) as usize;
+            let trial = |number| exposure.simultaneous_trials(first + number, length, gap);
+            let trials: Vec<_> = (0..per_run).map(trial).collect();
+            if self.trials.is_harmful(key, &trials)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}

@@ -1,0 +1,324 @@
+//! Simulates chosen faults: several after one warm-up, and for several timeouts on the same traffic.
+
+use std::collections::BTreeMap;
+
+use crate::analysis::cost::RunCost;
+use crate::analysis::single_run::ScenarioRunner;
+use crate::analysis::single_run::{run_planned, with_monitor_lease};
+use crate::analysis::theory::Watch;
+use crate::base::error::Error;
+use crate::base::units::time::{Span, Time};
+use crate::engine::control::RunControl;
+use crate::engine::network::Transport;
+use crate::engine::outcome::run_outcome::WrongOpinion;
+use crate::engine::protocol::{FaultEffect, FaultEvent, FaultTarget};
+use crate::engine::rng::{Random, RandomPurpose, RandomStreams, mix};
+use crate::engine::simulation::Run;
+use crate::model::faults::{FaultConfig, plan_all};
+use crate::model::metrics::{Metric, RunRecord};
+use crate::model::scenario::Scenario;
+
+/// The most trials after one warm-up.
+const TRIALS_PER_RUN: usize = 4;
+/// TCP tries again after at most this time.
+const LONGEST_BACKOFF: f64 = 120.0;
+/// Trials do not wait longer for a restart. A node that is fenced may never return.
+const LONGEST_RESTART: f64 = 600.0;
+/// The CPU time that it takes to start a node.
+const START_COST: f64 = 1e-6;
+
+/// One fault, or events of a log that belong together.
+pub(super) type Trial = Vec<TrialEvent>;
+
+/// An effect on one target.
+pub(super) struct TrialEvent {
+    /// The time since the start of its trial.
+    pub start: f64,
+    pub length: f64,
+    pub target: FaultTarget,
+    pub effect: FaultEffect,
+}
+
+/// How far apart trials must be. The times are rounded up, so that similar timeouts have the same.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) struct Spacing {
+    warmup: f64,
+    /// The time in which a cluster reacts to a fault, or recovers from it.
+    pub reaction: f64,
+    /// Whether the detector remembers earlier faults.
+    learns: bool,
+}
+
+impl Spacing {
+    pub(super) fn of(scenario: &Scenario) -> Spacing {
+        let watch = Watch::of(scenario);
+        let restart = scenario.restart_policy().map_or(Span::ZERO, |restart| restart.after + restart.takes);
+        let recovery = watch.recovery + restart.seconds().min(LONGEST_RESTART);
+        let reaction = watch.longest_timeout + recovery + 4.0 * watch.gap;
+        let reaction = libm::exp2((2.0 * libm::log2(reaction)).ceil() / 2.0);
+        let learns = scenario.detector.kind.implementation().learns();
+        let first_election = if scenario.topology_properties().elects_leader { 3.0 * reaction } else { 0.0 };
+        let heartbeats = if learns { 100.0 } else { 10.0 };
+        Spacing { warmup: first_election + heartbeats * watch.gap, reaction, learns }
+    }
+}
+
+/// Identifies a run, and selects its random numbers.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct RunKey {
+    number: u64,
+    /// Whether other timeouts are likely to need the same run.
+    pub is_common: bool,
+    /// Whether it has no packet loss.
+    pub is_lossless: bool,
+}
+
+impl RunKey {
+    pub(super) const COMMON: RunKey = RunKey { number: u64::MAX, is_common: true, is_lossless: false };
+
+    /// Adds something that the run depends on.
+    pub(super) fn with(self, part: u64) -> RunKey {
+        RunKey { number: mix(self.number.wrapping_add(part)), ..self }
+    }
+}
+
+/// What happened in a run.
+#[derive(Clone, Copy)]
+struct Observation {
+    /// The value of the metric.
+    value: f64,
+    /// Whether a living node was declared dead, or a living leader was challenged in an election.
+    is_harmful: bool,
+    /// Whether a trial began before the cluster had recovered from another one.
+    has_overlap: bool,
+}
+
+/// The faults of a run.
+struct Schedule<'a> {
+    trials: &'a [(f64, &'a Trial)],
+    /// Faults that occur at their own times.
+    ordinary: &'a [FaultConfig],
+    warmup: f64,
+    end: f64,
+}
+
+/// Simulates the trials of one scenario after the other.
+pub(super) struct Trials<'a> {
+    /// The current scenario and the following ones. They have the same traffic and the same spacing.
+    scenarios: Vec<&'a Scenario>,
+    metric: Metric,
+    control: &'a RunControl,
+    pub spacing: Spacing,
+    /// The faults that never end.
+    permanent: Vec<FaultConfig>,
+    /// The estimated CPU time of a simulated second.
+    cost: f64,
+    spent: f64,
+    faults: u64,
+    /// What each scenario observed in common runs, the last scenario first.
+    known: BTreeMap<RunKey, Vec<Observation>>,
+}
+
+impl<'a> Trials<'a> {
+    pub(super) fn new(scenarios: Vec<&'a Scenario>, metric: Metric, control: &'a RunControl) -> Trials<'a> {
+        let scenario = scenarios[0];
+        let cost = RunCost::of(&ScenarioRunner { scenario, by_second: false }).seconds(1, 1);
+        let measured = scenario.warmup..scenario.duration;
+        Trials {
+            metric,
+            control,
+            spacing: Spacing::of(scenario),
+            permanent: scenario
+                .faults
+                .iter()
+                .filter_map(|fault| fault.as_permanent(measured.clone()))
+                .collect(),
+            cost: cost / scenario.duration.seconds(),
+            spent: 0.0,
+            faults: 0,
+            known: BTreeMap::new(),
+            scenarios,
+        }
+    }
+
+    pub(super) fn for_next_scenario(mut self) -> Option<Trials<'a>> {
+        let rest = self.scenarios.split_off(1);
+        (!rest.is_empty())
+            .then(|| Trials { known: self.known, ..Trials::new(rest, self.metric, self.control) })
+    }
+
+    pub(super) fn scenario(&self) -> &'a Scenario {
+        self.scenarios[0]
+    }
+
+    pub(super) fn metric(&self) -> Metric {
+        self.metric
+    }
+
+    /// The estimated CPU time of all runs of this scenario, as if it were alone.
+    pub(super) fn spent(&self) -> f64 {
+        self.spent
+    }
+
+    /// The number of its trials.
+    pub(super) fn faults(&self) -> u64 {
+        self.faults
+    }
+
+    /// The simulated time that takes about this CPU time. It is rounded, so that similar timeouts have the same.
+    pub(super) fn affordable(&self, cpu_seconds: f64) -> f64 {
+        libm::exp2(libm::log2(cpu_seconds / self.cost).round())
+    }
+
+    /// How many trials a run has. With a detector that learns, they must affect few of the nodes.
+    pub(super) fn per_run(&self, targets: usize) -> usize {
+        if self.spacing.learns { (targets / 8).clamp(1, TRIALS_PER_RUN) } else { TRIALS_PER_RUN }
+    }
+
+    /// Random numbers that choose the trials of a run.
+    pub(super) fn random(&self, key: RunKey) -> Random {
+        self.streams(key).of(RandomPurpose::FaultSample).at(0, 0)
+    }
+
+    fn streams(&self, key: RunKey) -> RandomStreams {
+        RandomStreams::new(self.scenario().seed, key.number)
+    }
+
+    /// The value of the metric in a time without trials, which starts after `start`.
+    pub(super) fn ordinary(
+        &mut self,
+        key: RunKey,
+        faults: &[FaultConfig],
+        start: f64,
+        length: f64,
+    ) -> Result<f64, Error> {
+        let warmup = start + self.spacing.warmup;
+        let schedule = Schedule { trials: &[], ordinary: faults, warmup, end: warmup + length };
+        Ok(self.observe(key, 0, &schedule)?.value)
+    }
+
+    /// Whether any of these trials causes a false positive or an unnecessary election.
+    pub(super) fn is_harmful(&mut self, key: RunKey, trials: &[Trial]) -> Result<bool, Error> {
+        let timed = self.with_times(key, trials);
+        Ok(self.observe(key, 0, &self.schedule(&timed))?.is_harmful)
+    }
+
+    /// What a trial adds to the metric on average. If that `has_background`, the same run without trials is subtracted.
+    pub(super) fn mean_effect(
+        &mut self,
+        key: RunKey,
+        trials: &[Trial],
+        has_background: bool,
+    ) -> Result<f64, Error> {
+        let timed = self.with_times(key, trials);
+        let mut together = self.effect(key, 0, &timed, has_background)?;
+        if together.has_overlap {
+            // The same faults at the same times: other ones would favour the harmless.
+            together.value = 0.0;
+            for (variant, alone) in (1..).zip(timed.chunks(1)) {
+                together.value += self.effect(key, variant, alone, has_background)?.value;
+            }
+        }
+        Ok(together.value / trials.len() as f64)
+    }
+
+    fn effect(
+        &mut self,
+        key: RunKey,
+        variant: u64,
+        trials: &[(f64, &Trial)],
+        has_background: bool,
+    ) -> Result<Observation, Error> {
+        let schedule = self.schedule(trials);
+        let mut observation = self.observe(key, variant, &schedule)?;
+        if has_background && observation.value > 0.0 && !observation.has_overlap {
+            observation.value -= self.observe(key, !variant, &Schedule { trials: &[], ..schedule })?.value;
+        }
+        Ok(observation)
+    }
+
+    /// Lets trials follow each other, each in a random phase of the heartbeats and checks.
+    fn with_times<'t>(&mut self, key: RunKey, trials: &'t [Trial]) -> Vec<(f64, &'t Trial)> {
+        self.faults += trials.len() as u64;
+        let mut random = self.streams(key).of(RandomPurpose::FaultSample).at(1, 0);
+        let interval = self.scenario().heartbeat_timing().interval.seconds();
+        let mut time = self.spacing.warmup + random.fraction() * self.spacing.reaction;
+        let mut timed = Vec::new();
+        for trial in trials {
+            time += random.fraction() * interval;
+            timed.push((time, trial));
+            time += self.time_for(trial);
+        }
+        timed
+    }
+
+    /// The length of a trial, and of the rest after it.
+    fn time_for(&self, trial: &Trial) -> f64 {
+        let length = trial.iter().map(|event| event.start + event.length).fold(0.0, f64::max);
+        let has_tcp = self.scenario().network.deliveries().any(|link| link.transport() != Transport::Udp);
+        let loses_packets = trial.iter().any(|event| !matches!(event.effect, FaultEffect::Pause(_)));
+        let backoff = if has_tcp && loses_packets { length.min(LONGEST_BACKOFF) } else { 0.0 };
+        length + backoff + self.spacing.reaction
+    }
+
+    fn schedule<'t>(&self, trials: &'t [(f64, &'t Trial)]) -> Schedule<'t> {
+        let (start, last) = trials[trials.len() - 1];
+        Schedule { trials, ordinary: &[], warmup: trials[0].0, end: start + self.time_for(last) }
+    }
+
+    /// Simulates a run, unless an earlier scenario has. The variants of a key have the same random numbers.
+    fn observe(&mut self, key: RunKey, variant: u64, schedule: &Schedule<'_>) -> Result<Observation, Error> {
+        let cost = self.cost * schedule.end + START_COST * f64::from(self.scenario().cluster().nodes() + 20);
+        self.spent += cost;
+        if let Some(known) = self.known.get(&key.with(variant)) {
+            return Ok(known[self.scenarios.len() - 1]);
+        }
+        let overlaps = |opinion: &WrongOpinion| {
+            let lasts = opinion.start.seconds()..opinion.end.seconds();
+            schedule.trials.iter().skip(1).any(|(start, _)| lasts.contains(start))
+        };
+        let observation = |record: &RunRecord| Observation {
+            value: self.metric.total_in(record),
+            is_harmful: record.outcome.false_positives + record.leadership().unnecessary_elections > 0,
+            has_overlap: record.outcome.wrong_opinions.iter().any(overlaps),
+        };
+        let records = self.simulate(key, schedule, cost)?;
+        if records.len() > 1 {
+            self.known.insert(key.with(variant), records.iter().rev().map(observation).collect());
+        }
+        Ok(observation(&records[0]))
+    }
+
+    fn simulate(&self, key: RunKey, schedule: &Schedule<'_>, cost: f64) -> Result<Vec<RunRecord>, Error> {
+        let time = |seconds: f64| Time::ZERO + Span::from_seconds(seconds);
+        let (scenario, random_streams, end) = (self.scenario(), self.streams(key), time(schedule.end));
+        let cluster = scenario.cluster();
+        let mut faults =
+            plan_all(&[&self.permanent, schedule.ordinary].concat(), &cluster, end, random_streams);
+        let events =
+            schedule.trials.iter().flat_map(|(at, trial)| trial.iter().map(move |event| (at, event)));
+        for (fault_id, (at, event)) in ((scenario.faults.len() as u64) << 32..).zip(events) {
+            let begin = FaultEvent::Begin { fault_id, target: event.target, effect: event.effect.clone() };
+            faults.push((time(at + event.start), begin));
+            faults.push((time(at + event.start + event.length), FaultEvent::End { fault_id }));
+        }
+        faults.sort_by_key(|(time, _)| *time);
+        let network = scenario.network.to_network();
+        let run = Run {
+            cluster,
+            network: &if key.is_lossless { network.without_loss() } else { network },
+            faults: &with_monitor_lease(faults, scenario),
+            random_streams,
+            count_from: time(schedule.warmup),
+            end,
+            counts_by_second: false,
+            event_filter: None,
+            keeps_history: false,
+            restart: scenario.restart_policy(),
+        };
+        let work = (cost * 1e6) as u64;
+        self.control.plan(work);
+        let scenarios = if key.is_common { &self.scenarios } else { &self.scenarios[..1] };
+        run_planned(scenarios, &run, &self.control.with_work(work)).ok_or_else(Error::interrupted)
+    }
+}

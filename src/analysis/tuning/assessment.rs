@@ -1,0 +1,212 @@
+//! What a setting delivers. Everything is simulated, and nothing twice.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::detection::{self, Detection};
+use super::goals::{GoalKind, Goals};
+use super::settings::{Setting, Settings};
+use crate::analysis::theory::Watch;
+use crate::base::error::Error;
+use crate::base::statistics::Bounds;
+use crate::base::units::time::Span;
+use crate::model::metrics::{LongTermRate, RunRecord, Survival};
+use crate::model::scenario::Scenario;
+
+/// Simulates for a search.
+pub(crate) trait Simulator {
+    /// All runs of a scenario.
+    fn runs(&mut self, scenario: Scenario) -> Result<Vec<RunRecord>, Error>;
+
+    /// What fault sampling shows. It tries to decide whether the false positives per second are below `limit`.
+    fn risks(
+        &mut self,
+        scenario: &Scenario,
+        precision: Precision,
+        limit: Option<f64>,
+    ) -> Result<Risks, Error>;
+
+    /// Roughly whether every node survives a pause and an outage of this length.
+    fn survives(&mut self, scenario: &Scenario, length: Span) -> Result<bool, Error>;
+}
+
+/// Whether results only guide the search, or are an answer.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Precision {
+    Rough,
+    Full,
+}
+
+/// What faults do to living nodes.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Risks {
+    pub false_positives: LongTermRate,
+    /// A rough result does not have it.
+    pub survival: Survival,
+    /// The estimated CPU time that it took, in seconds.
+    pub cost: f64,
+}
+
+impl Risks {
+    /// Whether a search should sample as few settings as it can.
+    pub(crate) fn is_expensive(&self) -> bool {
+        self.cost > 10.0
+    }
+}
+
+/// The messages of the cluster while all nodes are up.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Traffic {
+    pub messages_per_s: f64,
+    pub bytes_per_s: f64,
+}
+
+/// A setting with what it delivers.
+#[derive(Clone, Debug)]
+pub(crate) struct Candidate {
+    pub setting: Setting,
+    pub detection: Detection,
+    pub risks: Risks,
+    pub traffic: Traffic,
+}
+
+impl Candidate {
+    /// The false positives in the unit of the goal.
+    pub(crate) fn false_positives(&self, goals: &Goals) -> Bounds {
+        let rate = &self.risks.false_positives;
+        rate.per_s.times(goals.rate_or_default().unit_factor(rate.members))
+    }
+
+    /// Whether it is shown to meet a goal; `None` if there is no such goal.
+    pub(crate) fn meets(&self, kind: GoalKind, goals: &Goals) -> Option<bool> {
+        Some(match kind {
+            GoalKind::Detection => self.detection.time.high < goals.detection?.limit.seconds(),
+            GoalKind::FalsePositives => self.false_positives(goals).high < goals.false_positives?.limit,
+            GoalKind::Survival => self.risks.survival.shorter() >= goals.survival?.seconds(),
+            GoalKind::Messages => goals.messages?.allows(self.traffic.messages_per_s),
+        })
+    }
+
+    /// The goals that it is not shown to meet.
+    pub(crate) fn misses(&self, goals: &Goals) -> Vec<GoalKind> {
+        GoalKind::ALL.into_iter().filter(|kind| self.meets(*kind, goals) == Some(false)).collect()
+    }
+}
+
+/// Has settings simulated, and remembers the results by their assignments.
+pub(super) struct Assessor<'a> {
+    settings: &'a Settings,
+    goals: Goals,
+    simulator: &'a mut dyn Simulator,
+    detections: BTreeMap<Vec<String>, Detection>,
+    risks: BTreeMap<(Vec<String>, Precision), Risks>,
+    survivals: BTreeMap<Vec<String>, bool>,
+    traffic: BTreeMap<Vec<String>, Traffic>,
+}
+
+impl<'a> Assessor<'a> {
+    pub(super) fn new(
+        settings: &'a Settings,
+        goals: Goals,
+        simulator: &'a mut dyn Simulator,
+    ) -> Assessor<'a> {
+        let (detections, risks, survivals, traffic) = Default::default();
+        Assessor { settings, goals, simulator, detections, risks, survivals, traffic }
+    }
+
+    pub(super) fn candidate(&mut self, setting: &Setting) -> Result<Candidate, Error> {
+        Ok(Candidate {
+            setting: setting.clone(),
+            detection: self.detection(setting)?,
+            risks: self.risks(setting, Precision::Full)?,
+            traffic: self.traffic(setting)?,
+        })
+    }
+
+    pub(super) fn detection(&mut self, setting: &Setting) -> Result<Detection, Error> {
+        remembered(&mut self.detections, setting.assignments.clone(), || {
+            detection::simulate(self.settings, setting, &self.goals.detection_or_default(), self.simulator)
+        })
+    }
+
+    /// The false positives per second that the goal allows.
+    fn rate_limit(&self) -> Option<f64> {
+        let goal = self.goals.false_positives?;
+        Some(goal.limit / goal.unit_factor(self.settings.current.cluster().members))
+    }
+
+    fn risks(&mut self, setting: &Setting, precision: Precision) -> Result<Risks, Error> {
+        let limit = self.rate_limit();
+        // In a large cluster, even the fewest runs take long. A rough result would hardly be faster.
+        let is_slow = self.risks.get(&(Vec::new(), Precision::Full)).is_some_and(Risks::is_expensive);
+        let precision = if is_slow { Precision::Full } else { precision };
+        remembered(&mut self.risks, (setting.assignments.clone(), precision), || {
+            self.simulator.risks(&self.settings.with(&setting.assignments)?, precision, limit)
+        })
+    }
+
+    fn survives(&mut self, setting: &Setting, length: Span) -> Result<bool, Error> {
+        remembered(&mut self.survivals, setting.assignments.clone(), || {
+            let watch = Watch::of(&setting.scenario);
+            let is_possible = length.seconds() < watch.longest_timeout + watch.gap;
+            Ok(is_possible && self.simulator.survives(&self.settings.with(&setting.assignments)?, length)?)
+        })
+    }
+
+    fn traffic(&mut self, setting: &Setting) -> Result<Traffic, Error> {
+        remembered(&mut self.traffic, setting.assignments.clone(), || {
+            let watch = Watch::of(&setting.scenario);
+            let warmup = Span::from_seconds(4.0 * watch.longest_timeout + watch.gap);
+            let duration = warmup + Span::from_seconds(300.0 * watch.gap);
+            let scenario = self.settings.with(&setting.assignments)?;
+            let without_faults =
+                Scenario { faults: Vec::new(), replications: 1, warmup, duration, ..scenario };
+            let run = &self.simulator.runs(without_faults)?[0];
+            let [messages_per_s, bytes_per_s] =
+                [run.sent(), run.traffic.bytes].map(|sum| sum as f64 / run.counted_s);
+            Ok(Traffic { messages_per_s, bytes_per_s })
+        })
+    }
+
+    /// Whether it meets the goal for messages, or there is none.
+    pub(super) fn is_cheap(&mut self, setting: &Setting) -> Result<bool, Error> {
+        let Some(goal) = self.goals.messages else { return Ok(true) };
+        Ok(goal.allows(self.traffic(setting)?.messages_per_s))
+    }
+
+    /// Roughly by which factor it misses the goals for false positives and survival. Up to 1, it seems to meet them.
+    pub(super) fn shortfall(&mut self, setting: &Setting) -> Result<Bounds, Error> {
+        let mut factor = Bounds { low: 0.0, value: 0.0, high: 0.0 };
+        if let Some(limit) = self.rate_limit() {
+            factor = self.risks(setting, Precision::Rough)?.false_positives.per_s.times(1.0 / limit);
+        }
+        if let Some(goal) = self.goals.survival {
+            let needed = match self.survives(setting, goal)? {
+                true => 0.0,
+                false => 1.0 + goal.seconds() / Watch::of(&setting.scenario).timeout,
+            };
+            let [low, value, high] = [factor.low, factor.value, factor.high].map(|end| end.max(needed));
+            factor = Bounds { low, value, high };
+        }
+        Ok(factor)
+    }
+
+    /// Whether it is shown to meet all goals except that for the detection time.
+    pub(super) fn is_safe(&mut self, setting: &Setting) -> Result<bool, Error> {
+        let may_be_safe = self.is_cheap(setting)? && self.shortfall(setting)?.low <= 1.0;
+        Ok(may_be_safe
+            && self.candidate(setting)?.misses(&Goals { detection: None, ..self.goals }).is_empty())
+    }
+}
+
+fn remembered<K: Ord, T: Clone>(
+    known: &mut BTreeMap<K, T>,
+    key: K,
+    simulate: impl FnOnce() -> Result<T, Error>,
+) -> Result<T, Error> {
+    match known.get(&key) {
+        Some(result) => Ok(result.clone()),
+        None => Ok(known.entry(key).or_insert(simulate()?).clone()),
+    }
+}

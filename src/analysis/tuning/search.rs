@@ -1,0 +1,322 @@
+//! The rule of `hbsim tune`.
+//!
+//! 1. Settings that meet the goals stay.
+//! 2. Otherwise the interval stays. The timeout becomes the longest one that is fast enough or, if speed is no goal, the
+//!    shortest one that is safe enough.
+//! 3. If that fails, the interval is halved. Only a goal for messages makes it longer.
+
+use super::assessment::{Assessor, Candidate, Simulator};
+use super::goals::{GoalKind, Goals};
+use super::settings::{Setting, Settings};
+use crate::analysis::theory::Watch;
+use crate::base::error::Error;
+use crate::model::scenario::Scenario;
+
+/// The result of a search.
+pub(crate) struct Tuning {
+    pub goals: Goals,
+    pub advice: Advice,
+    /// The recommendation, or else the setting that comes nearest.
+    pub chosen: Candidate,
+    /// The complete scenario with this setting.
+    pub scenario: Scenario,
+    /// The setting that the scenario had.
+    pub current: Candidate,
+    /// Without a recommendation: a setting that only misses the goal for the detection time.
+    pub slower: Option<Candidate>,
+    /// Without a recommendation: a setting that has warnings or changes a value of the user. It meets all goals, or at least
+    /// that for the detection time.
+    pub excluded: Option<Candidate>,
+    /// The false positives per second of the recommendation in other conditions, by their name.
+    pub elsewhere: Vec<(&'static str, f64)>,
+}
+
+/// What to do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Advice {
+    /// The current setting meets all goals, or there are none.
+    Keep,
+    /// Another one does.
+    Change,
+    /// The current setting misses a goal, and there is nothing to vary.
+    CheckFailed,
+    /// All settings miss a goal.
+    NoSetting,
+}
+
+impl Tuning {
+    /// Whether the chosen setting is a recommendation.
+    pub(crate) fn meets_goals(&self) -> bool {
+        matches!(self.advice, Advice::Keep | Advice::Change)
+    }
+}
+
+/// Which settings a search considers.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Choice {
+    /// Round ones without warnings, which leave the margin.
+    Preferred,
+    /// All without warnings.
+    Advisable,
+    /// All that the system accepts.
+    Valid,
+}
+
+/// Reviews the current setting, and searches for another one if it misses a goal. `unrestricted` are the same settings
+/// if the values that the user has set may change.
+pub(crate) fn tune(
+    settings: &Settings,
+    unrestricted: Option<&Settings>,
+    goals: Goals,
+    simulator: &mut dyn Simulator,
+) -> Result<Tuning, Error> {
+    let mut search = Search {
+        settings,
+        goals,
+        assessor: Assessor::new(settings, goals, simulator),
+        nearest: None,
+        nearest_interval: None,
+    };
+    let current = search.assessor.candidate(&settings.unchanged()?)?;
+    let (advice, setting) =
+        if current.misses(&goals).is_empty() && (goals.count() == 0 || settings.allows_current()) {
+            (Advice::Keep, current.setting.clone())
+        } else if settings.is_fixed() {
+            (Advice::CheckFailed, current.setting.clone())
+        } else if let Some(found) = search.instead_of(&current)? {
+            (Advice::Change, found)
+        } else {
+            (
+                Advice::NoSetting,
+                search.nearest.take().map_or_else(|| current.setting.clone(), |nearest| nearest.setting),
+            )
+        };
+    let (chosen, scenario) = (search.assessor.candidate(&setting)?, settings.with(&setting.assignments)?);
+    let mut tuning = Tuning {
+        goals,
+        advice,
+        chosen,
+        scenario,
+        current,
+        slower: None,
+        excluded: None,
+        elsewhere: Vec::new(),
+    };
+    if !tuning.meets_goals() {
+        search.add_options(&mut tuning, unrestricted)?;
+    }
+    Ok(tuning)
+}
+
+struct Search<'a> {
+    settings: &'a Settings,
+    goals: Goals,
+    assessor: Assessor<'a>,
+    nearest: Option<Nearest>,
+    /// The interval with which a preferred setting was fast enough and missed the other goals least.
+    nearest_interval: Option<Option<f64>>,
+}
+
+/// The best setting so far among those that miss a goal.
+struct Nearest {
+    setting: Setting,
+    is_too_slow: bool,
+    /// Its detection time if it is too slow, or else the factor by which it misses the other goals.
+    distance: f64,
+}
+
+impl<'a> Search<'a> {
+    /// A recommendation. Without one, only a setting that is clearly better than the current one is the nearest.
+    fn instead_of(&mut self, current: &Candidate) -> Result<Option<Setting>, Error> {
+        if self.settings.allows_current() && current.misses(&self.goals) == [GoalKind::FalsePositives] {
+            let distance = current.false_positives(&self.goals).value / self.goals.rate_or_default().limit;
+            self.note(Nearest { setting: current.setting.clone(), is_too_slow: false, distance });
+        }
+        self.advisable()
+    }
+
+    fn advisable(&mut self) -> Result<Option<Setting>, Error> {
+        match self.find(Choice::Preferred)? {
+            None if self.goals.detection.is_some() => self.find(Choice::Advisable),
+            found => Ok(found),
+        }
+    }
+
+    /// Adds what it would take to meet the goals.
+    fn add_options(&mut self, tuning: &mut Tuning, unrestricted: Option<&'a Settings>) -> Result<(), Error> {
+        let mut excluded = None;
+        if let Some(unrestricted) = unrestricted {
+            let own = std::mem::replace(&mut self.settings, unrestricted);
+            excluded = self.advisable()?;
+            self.settings = own;
+        }
+        if excluded.is_none() && tuning.advice == Advice::NoSetting {
+            let found = self.find(Choice::Valid)?;
+            let is_too_slow = tuning.chosen.meets(GoalKind::Detection, &self.goals) == Some(false);
+            let faster = self.nearest.take().filter(|nearest| is_too_slow && !nearest.is_too_slow);
+            excluded = found
+                .or(faster.map(|nearest| nearest.setting))
+                .filter(|setting| !setting.warnings().is_empty());
+        }
+        tuning.excluded = excluded.map(|setting| self.assessor.candidate(&setting)).transpose()?;
+        if self.goals.detection.is_some() && tuning.chosen.misses(&self.goals) != [GoalKind::Detection] {
+            let interval = self.intervals()?[0];
+            let slower = self.shortest_safe(&self.timeouts(interval, Choice::Preferred))?;
+            tuning.slower = slower.map(|setting| self.assessor.candidate(&setting)).transpose()?;
+            tuning.slower.take_if(|slower| slower.misses(&self.goals).is_empty());
+        }
+        Ok(())
+    }
+
+    /// The setting that the rule chooses, if one meets all goals.
+    fn find(&mut self, choice: Choice) -> Result<Option<Setting>, Error> {
+        let (mut before, mut lowest) = (f64::INFINITY, f64::INFINITY);
+        let mut intervals = self.intervals()?;
+        // A slightly longer timeout can only help where the preferred settings came nearest.
+        if let Some(nearest) = self.nearest_interval.filter(|_| choice != Choice::Preferred) {
+            let first = intervals[0];
+            intervals.retain(|interval| [first, nearest].contains(interval));
+        }
+        for interval in intervals {
+            let timeouts = self.timeouts(interval, choice);
+            let best = match self.goals.detection {
+                Some(goal) if choice == Choice::Preferred => {
+                    self.longest_within(&timeouts, goal.limit_with_margin())?
+                }
+                Some(goal) => self.longest_within(&timeouts, goal.limit.seconds())?,
+                None => self.shortest_safe(&timeouts)?.or_else(|| timeouts.last().cloned()),
+            };
+            let Some(best) = best else { continue };
+            if self.assessor.is_safe(&best)? {
+                return Ok(Some(best));
+            }
+            let (shortfall, heartbeats) =
+                (self.assessor.shortfall(&best)?.value, Watch::of(&best.scenario).heartbeats);
+            self.note(Nearest { setting: best, is_too_slow: false, distance: shortfall });
+            if choice == Choice::Preferred && shortfall < lowest {
+                (lowest, self.nearest_interval) = (shortfall, Some(interval));
+            }
+            // Even more heartbeats do not help against faults that are longer than the timeout.
+            if heartbeats >= 10.0 && shortfall > 1.2 && shortfall > 0.7 * before {
+                break;
+            }
+            before = shortfall;
+        }
+        Ok(None)
+    }
+
+    /// Keeps a setting if it is clearly nearer to the goals than all earlier ones, which change less.
+    fn note(&mut self, new: Nearest) {
+        let clearly = if new.is_too_slow { 1.05 } else { 1.2 };
+        let is_nearer =
+            |old: &Nearest| (new.is_too_slow, clearly * new.distance) < (old.is_too_slow, old.distance);
+        if self.nearest.as_ref().is_none_or(is_nearer) {
+            self.nearest = Some(new);
+        }
+    }
+
+    /// The intervals to try, in this order. `None` is the current one.
+    fn intervals(&mut self) -> Result<Vec<Option<f64>>, Error> {
+        let (settings, current) =
+            (self.settings, self.settings.current.heartbeat_timing().interval.seconds());
+        let smallest_share =
+            self.goals.detection.map_or(1.0 / 8.0, |goal| goal.limit.seconds() / 50.0 / current);
+        let halves = settings.intervals.halves(smallest_share.min(1.0 / 4.0));
+        if self.goals.messages.is_none() {
+            return Ok(halves);
+        }
+        let mut cheap = Vec::new();
+        for interval in &halves {
+            cheap.extend(self.has_cheap_setting(*interval)?.then_some(*interval));
+        }
+        if cheap.is_empty() {
+            for interval in settings.intervals.longer() {
+                if self.has_cheap_setting(Some(interval))? {
+                    return Ok(vec![Some(interval)]);
+                }
+            }
+            cheap.push(halves[0]);
+        }
+        Ok(cheap)
+    }
+
+    fn has_cheap_setting(&mut self, interval: Option<f64>) -> Result<bool, Error> {
+        let usual = self.settings.with_interval(interval).find(|setting| setting.covers_enough_heartbeats());
+        usual.map_or(Ok(false), |setting| self.assessor.is_cheap(&setting))
+    }
+
+    /// The settings with an interval, from the shortest timeout to one that no goal can need.
+    fn timeouts(&self, interval: Option<f64>, choice: Choice) -> Vec<Setting> {
+        let goals = [self.goals.detection.map(|goal| goal.limit), self.goals.survival];
+        let longest_goal = goals.into_iter().flatten().max().unwrap_or_default().seconds();
+        let longest = (4.0 * longest_goal).max(32.0 * Watch::of(&self.settings.current).timeout).max(120.0);
+        let is_useful = |setting: &Setting| {
+            let watch = Watch::of(&setting.scenario);
+            watch.timeout <= longest.max(8.0 * watch.gap)
+        };
+        let mut timeouts: Vec<Setting> =
+            self.settings.with_interval(interval).take_while(is_useful).collect();
+        timeouts.retain(|setting| match choice {
+            Choice::Preferred => setting.is_round && setting.is_advisable,
+            Choice::Advisable => setting.is_advisable,
+            Choice::Valid => !setting.scenario.has_too_short_timeout(),
+        });
+        timeouts
+    }
+
+    /// The last setting that detects a crash within `limit`. Each simulation corrects the guess for the next one.
+    fn longest_within(&mut self, timeouts: &[Setting], limit: f64) -> Result<Option<Setting>, Error> {
+        const GUESSES: usize = 4;
+        let expected = |setting: &Setting| Watch::of(&setting.scenario).timeout;
+        // A much longer timeout only seems fast enough if living nodes are marked down already.
+        let plausible = timeouts.partition_point(|setting| expected(setting) <= 4.0 * limit);
+        let (mut open, mut correction) = (0..plausible.max(1).min(timeouts.len()), 1.0);
+        for attempt in 0.. {
+            if open.is_empty() {
+                break;
+            }
+            let guess =
+                timeouts.partition_point(|setting| correction * expected(setting) <= limit).saturating_sub(1);
+            let next = if attempt < GUESSES {
+                guess.clamp(open.start, open.end - 1)
+            } else {
+                open.start.midpoint(open.end)
+            };
+            let time = self.assessor.detection(&timeouts[next])?.time.high;
+            correction = time / expected(&timeouts[next]);
+            open = if time < limit { next + 1..open.end } else { open.start..next };
+            if self.goals.detection.is_some_and(|goal| time >= goal.limit.seconds()) && next == 0 {
+                self.note(Nearest { setting: timeouts[0].clone(), is_too_slow: true, distance: time });
+            }
+        }
+        Ok(timeouts[..open.start].last().cloned())
+    }
+
+    /// The first setting that meets all goals except that for the detection time. Rough results find where to begin.
+    fn shortest_safe(&mut self, timeouts: &[Setting]) -> Result<Option<Setting>, Error> {
+        let timeout = |setting: &Setting| Watch::of(&setting.scenario).timeout;
+        let current = Watch::of(&self.settings.current).timeout;
+        // Without a goal for the detection time, there is no reason to shorten the timeout.
+        let shortest = self.goals.detection.map_or(current, |goal| current.min(goal.limit.seconds() / 2.0));
+        let first = timeouts.partition_point(|setting| timeout(setting) < shortest);
+        let mut open = first.min(timeouts.len().saturating_sub(1))..timeouts.len();
+        while !open.is_empty() {
+            // Long timeouts take long to simulate, so the search works its way up.
+            let near =
+                timeouts.partition_point(|setting| timeout(setting) <= 2.5 * timeout(&timeouts[open.start]));
+            let next = open.start.midpoint(open.end).min(near).max(open.start);
+            let shortfall = self.assessor.shortfall(&timeouts[next])?;
+            let seems_safe =
+                shortfall.value <= 1.0 && shortfall.high < 3.0 && self.assessor.is_cheap(&timeouts[next])?;
+            open = if seems_safe { open.start..next } else { next + 1..open.end };
+        }
+        for setting in
+            [0, 1, 2, 4, 8, 16].into_iter().filter_map(|further| timeouts.get(open.start + further))
+        {
+            if self.assessor.is_safe(setting)? {
+                return Ok(Some(setting.clone()));
+            }
+        }
+        Ok(None)
+    }
+}

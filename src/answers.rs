@@ -1,0 +1,44 @@
+//! What results say: one [`Report`](crate::answers::formats::Report) for each kind of result, and the files of `--out`.
+//! Nothing here simulates.
+
+mod alternatives;
+mod charts;
+mod clients;
+mod compare;
+mod conditions;
+mod expectations;
+mod explain;
+pub(crate) mod formats;
+mod long_term;
+mod pareto;
+mod portable_scenario;
+mod predictions;
+mod run;
+mod setup;
+mod summary;
+mod sweep;
+#[cfg(test)]
+mod tests;
+mod timeline;
+mod trace;
+mod tune;
+mod why;
+
+pub use compare::ComparedScenario;
+pub(crate) use compare::{comparison_report, differences_table};
+pub(crate) use conditions::{RateChange, conditions_notes};
+pub(crate) use expectations::check_expectation;
+pub(crate) use explain::Explanation;
+pub(crate) use portable_scenario::write_scenario;
+pub(crate) use predictions::{SystemPrediction, predicted_detection, predictions_report};
+pub(crate) use run::RunReport;
+pub(crate) use run::chart_data::ChartData;
+pub(crate) use run::files::RunFiles;
+pub(crate) use setup::few_runs_remark;
+pub use summary::Summary;
+pub(crate) use summary::{CsvColumns, write_runs_csv};
+pub(crate) use sweep::{CellColumns, CellRow, SweepReport};
+pub(crate) use timeline::{Replay, Timeline};
+pub(crate) use trace::Trace;
+pub(crate) use tune::{tuning_report, write_tuning};
+pub(crate) use why::{ALARM_MARGIN_SECONDS, Clock, Incident, IncidentKind, IncidentReport, Reproduction};

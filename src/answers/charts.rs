@@ -1,0 +1,129 @@
+//! Shared parts of all report pages: axes, and estimates as text or as error bars.
+
+use crate::answers::formats::chart::{AxisUnit, ErrorBar, NumberAxis};
+use crate::base::statistics::{Estimate, Interval};
+use crate::base::units::numbers::round_to_two_digits;
+use crate::base::units::range::MinMax;
+
+/// An axis of numbers.
+pub(in crate::answers) fn number_axis(label: impl Into<String>) -> NumberAxis {
+    NumberAxis { label: label.into(), unit: AxisUnit::Number, logarithmic: false }
+}
+
+/// An axis of durations.
+pub(in crate::answers) fn time_axis(label: impl Into<String>) -> NumberAxis {
+    NumberAxis { label: label.into(), unit: AxisUnit::Seconds, logarithmic: false }
+}
+
+/// An axis of shares between 0 and 1.
+pub(in crate::answers) fn share_axis(label: impl Into<String>) -> NumberAxis {
+    NumberAxis { label: label.into(), unit: AxisUnit::Share, logarithmic: false }
+}
+
+/// Rounds to six digits: more cannot be seen and would only make the page larger.
+pub(in crate::answers) fn round_for_chart(value: f64) -> f64 {
+    if value.is_finite() { format!("{value:.5e}").parse().unwrap_or(value) } else { value }
+}
+
+/// The rounded ends of an interval; `None` for an end that is unknown or infinite.
+pub(in crate::answers) fn interval_ends(interval: Option<Interval>) -> [Option<f64>; 2] {
+    let finite = |end: f64| Some(round_for_chart(end)).filter(|end| end.is_finite());
+    interval.map_or([None; 2], |Interval { low, high }| [finite(low), finite(high)])
+}
+
+/// The rounded ends of an interval, if both are finite.
+pub(in crate::answers) fn finite_interval(interval: Option<Interval>) -> Option<MinMax> {
+    match interval_ends(interval) {
+        [Some(low), Some(high)] => Some(MinMax { min: low, max: high }),
+        _ => None,
+    }
+}
+
+/// An estimate as an error bar. If no event was seen, only the upper limit is drawn.
+pub(in crate::answers) fn error_bar(
+    name: impl Into<String>,
+    group: impl Into<String>,
+    estimate: Estimate,
+) -> ErrorBar {
+    let [low, high] = interval_ends(estimate.interval);
+    let is_bound = is_bound(estimate);
+    ErrorBar {
+        name: name.into(),
+        group: group.into(),
+        value: (!is_bound).then(|| round_for_chart(estimate.value)),
+        low: low.filter(|_| !is_bound),
+        high,
+    }
+}
+
+/// Whether no event was seen and only an upper limit is known.
+pub(in crate::answers) fn is_bound(estimate: Estimate) -> bool {
+    estimate.value == 0.0 && estimate.interval.is_some_and(|interval| interval.high > 0.0)
+}
+
+/// Where an estimate is drawn: at its value, or at the upper limit if no event was seen.
+pub(in crate::answers) fn plotted_value(estimate: Estimate) -> f64 {
+    match estimate.interval {
+        Some(interval) if is_bound(estimate) => interval.high,
+        _ => estimate.value,
+    }
+}
+
+/// The upper end of the interval, or the value if there is none. It compares settings fairly when some saw no event.
+pub(in crate::answers) fn upper_bound(estimate: Estimate) -> f64 {
+    estimate.interval.map(|interval| interval.high).filter(|high| high.is_finite()).unwrap_or(estimate.value)
+}
+
+/// An estimate with its 95 % interval, in one line.
+pub(in crate::answers) fn format_estimate(estimate: Estimate, format: impl Fn(f64) -> String) -> String {
+    match estimate.interval {
+        Some(Interval { high, .. }) if is_bound(estimate) => format!("none seen; at most {}", format(high)),
+        Some(Interval { low, high }) if format(low) == format(high) => format(estimate.value),
+        Some(Interval { low, high }) if high.is_infinite() => {
+            format!("{} ({} … no upper limit)", format(estimate.value), format(low))
+        }
+        Some(Interval { low, high }) => {
+            format!("{} ({} … {})", format(estimate.value), format(low), format(high))
+        }
+        None => format(estimate.value),
+    }
+}
+
+/// The 95 % interval alone; empty if there is none.
+pub(in crate::answers) fn interval_text(estimate: Estimate, format: impl Fn(f64) -> String) -> String {
+    match estimate.interval.filter(|interval| interval.low.is_finite()) {
+        Some(Interval { low, high }) if high.is_infinite() => format!("at least {}", format(low)),
+        Some(Interval { high, .. }) if is_bound(estimate) => {
+            format!("at most {}", format(round_to_two_digits(high)))
+        }
+        Some(Interval { low, high }) if low == high => "the same in all runs".to_owned(),
+        Some(Interval { low, high }) if format(low) == format(high) => {
+            "nearly the same in all runs".to_owned()
+        }
+        Some(Interval { low, high }) => format!("{} … {}", format(low), format(high)),
+        None => String::new(),
+    }
+}
+
+/// A value with half the width of its 95 % interval: `12.6 s ±0.7 %`.
+pub(in crate::answers) fn with_margin(estimate: Estimate, format: fn(f64) -> String) -> String {
+    let percent = estimate.interval.map(|Interval { low, high }| 50.0 * (high - low) / estimate.value);
+    match percent.filter(|percent| percent.is_finite() && *percent >= 0.05) {
+        Some(100.0..) => format!("{} (uncertain)", format(estimate.value)),
+        Some(percent) => format!("{} ±{percent:.*} %", format(estimate.value), usize::from(percent < 10.0)),
+        None => format(estimate.value),
+    }
+}
+
+/// A value, or `<0.25` for the upper limit if no event was seen.
+pub(in crate::answers) fn value_or_limit(estimate: Estimate, format: fn(f64) -> String) -> String {
+    match is_bound(estimate) {
+        true => format!("<{}", format(round_to_two_digits(upper_bound(estimate)))),
+        false => format(estimate.value),
+    }
+}
+
+/// Whether two values differ by enough to matter: by more than 2 %.
+pub(in crate::answers) fn differ(one: f64, other: f64) -> bool {
+    one.max(other) > 1.02 * one.min(other)
+}

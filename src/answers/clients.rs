@@ -1,0 +1,62 @@
+//! Failed requests and their causes in words.
+
+use crate::base::units::numbers::short_number;
+use crate::model::clients::FailureCause;
+use crate::model::metrics::Metric;
+
+/// A cause of failed requests.
+#[derive(Clone, Copy)]
+pub(super) struct CauseOfFailures {
+    pub name: &'static str,
+    /// The same above a column.
+    pub heading: &'static str,
+    /// The metric that counts them.
+    pub total: Metric,
+    pub per_month: Metric,
+}
+
+pub(super) const FAILURE_CAUSES: [CauseOfFailures; FailureCause::ALL.len()] = [
+    CauseOfFailures {
+        name: "crashed or hung nodes",
+        heading: "#by crashed\nor hung\nnodes",
+        total: Metric::FailedRequestsCrash,
+        per_month: Metric::FailedRequestsPerMonthCrash,
+    },
+    CauseOfFailures {
+        name: "pauses and outages",
+        heading: "#by pauses\nand\noutages",
+        total: Metric::FailedRequestsPause,
+        per_month: Metric::FailedRequestsPerMonthPause,
+    },
+    CauseOfFailures {
+        name: "false positives",
+        heading: "#by false\npositives",
+        total: Metric::FailedRequestsFalsePositive,
+        per_month: Metric::FailedRequestsPerMonthFalsePositive,
+    },
+    CauseOfFailures {
+        name: "overload",
+        heading: "#by\noverload",
+        total: Metric::FailedRequestsOverload,
+        per_month: Metric::FailedRequestsPerMonthOverload,
+    },
+];
+
+/// The end of a sentence that names the cause of most failed requests. It is empty if there is none.
+pub(super) fn main_cause_text(count: impl Fn(Metric) -> f64) -> String {
+    let share = |cause: &CauseOfFailures| count(cause.total) / count(Metric::FailedRequests);
+    match FAILURE_CAUSES.iter().find(|cause| share(cause) > 0.5) {
+        Some(cause) if share(cause) > 0.995 => format!(", because of {}", cause.name),
+        Some(cause) => format!(", mostly because of {}", cause.name),
+        None => String::new(),
+    }
+}
+
+/// A number of requests: `4800`, `22.2 million`.
+pub(super) fn request_count(count: f64) -> String {
+    match count {
+        999_500_000.0.. => format!("{} billion", short_number(count / 1e9)),
+        999_500.0.. => format!("{} million", short_number(count / 1e6)),
+        _ => short_number(count),
+    }
+}

@@ -1,0 +1,359 @@
+//! Tests that expectations are checked against the less favourable end of the interval, for every kind of metric.
+
+use std::path::Path;
+
+use super::*;
+use crate::base::config::Document;
+use crate::base::units::time::{Span, Time};
+use crate::engine::network::receive_queue::WaitTimes;
+use crate::engine::outcome::digest::Digest;
+use crate::engine::outcome::message_counts::MessageCounts;
+use crate::engine::outcome::run_outcome::{Cause, CrashRecord, Outcome};
+use crate::model::metrics::{Estimates, PossibleEvents, RunRecord};
+use crate::model::scenario::Scenario;
+
+const HOUR: u64 = 3600;
+
+/// A run of one hour with ten observed nodes and no events.
+fn quiet_run() -> RunRecord {
+    let (pair_nanos, node_nanos) = (nanos(10 * HOUR), nanos(10 * HOUR));
+    RunRecord {
+        clients: None,
+        long_term: None,
+        number: 0,
+        outcome: Outcome { pair_nanos, node_nanos, ..Outcome::default() },
+        traffic: MessageCounts::new(&["heartbeat"], 0),
+        counted_s: HOUR as f64,
+        nodes: 11.0,
+        possible: PossibleEvents::default(),
+        digest: Digest::default(),
+    }
+}
+
+fn nanos(seconds: u64) -> u128 {
+    u128::from(Span::from_secs(seconds).nanos())
+}
+
+/// A run with this number of wrong opinions, each lasting ten seconds.
+fn run_with_wrong_opinions(wrong_opinions: u64) -> RunRecord {
+    let mut run = quiet_run();
+    run.outcome.wrong_opinions_by_cause[Cause::Loss as usize] = wrong_opinions;
+    (run.outcome.wrong_opinions_ended, run.outcome.wrong_opinion_ends) = (wrong_opinions, wrong_opinions);
+    (run.outcome.ended_wrong_opinion_nanos, run.outcome.wrong_opinion_nanos) =
+        (nanos(10 * wrong_opinions), nanos(10 * wrong_opinions));
+    run.outcome.false_positives = wrong_opinions;
+    run.outcome.false_downtime_nanos = nanos(10 * wrong_opinions);
+    run
+}
+
+/// A run with a crash for each of these detection times in seconds.
+fn run_with_detections(detection_s: impl IntoIterator<Item = u64>) -> RunRecord {
+    let mut run = quiet_run();
+    let crash = |seconds: u64| {
+        let declared = Some(Time::ZERO + Span::from_secs(seconds));
+        let (first, majority, all, acting) = (declared, declared, declared, declared);
+        let (node, at, restarted, already_declared) =
+            (crate::engine::protocol::cluster::NodeId(0), Time::ZERO, None, false);
+        CrashRecord {
+            node,
+            at,
+            restarted,
+            already_declared,
+            first_detected: first,
+            majority_detected: majority,
+            all_detected: all,
+            declared: acting,
+        }
+    };
+    run.outcome.crashes = detection_s.into_iter().map(crash).collect();
+    run
+}
+
+/// The expectation for `metric` with the bounds `bound`, as written in a scenario.
+fn expectation(metric: &str, bound: &str) -> Expectation {
+    let text = format!(
+        "cluster.nodes = 2\ntopology.kind = \"pairs\"\ndetector = {{ kind = \"timeout\", timeout = \"3s\" }}\n\
+         expect = [{{ metric = \"{metric}\", {bound} }}]"
+    );
+    let document = Document::parse("expectation.toml", &text).expect("valid TOML");
+    let scenario = Scenario::read(&document, Path::new("")).expect("a valid scenario");
+    scenario.expectations[0].clone()
+}
+
+fn check(metric: &str, bound: &str, records: &[RunRecord]) -> ExpectationResult {
+    let summary = Summary {
+        has_estimated_faults: false,
+        has_too_short_timeout: false,
+        name: "expectation".to_owned(),
+        seed: 1,
+        replications: records.len() as u32,
+        estimates: Estimates::of(records),
+        calculated: None,
+        digest: Digest::default(),
+    };
+    check_expectation(&expectation(metric, bound), &summary)
+}
+
+/// Each kind of metric is checked with two bounds. The first lies between the estimate and the worse end of the
+/// interval, so it is not met. The second lies beyond that end, so it is met.
+#[test]
+fn expectations_use_the_less_favourable_interval_end() {
+    let runs_with_wrong_opinions =
+        [run_with_wrong_opinions(4), run_with_wrong_opinions(6), run_with_wrong_opinions(5)];
+    let runs_with_crashes =
+        [run_with_detections(10..30), run_with_detections(11..32), run_with_detections(9..30)];
+    let mut waiting = runs_with_wrong_opinions.clone();
+    for (run, waited) in waiting.iter_mut().zip([100, 140, 120]) {
+        let longest = Span::SECOND;
+        run.traffic.wait_times =
+            Some(WaitTimes { handled: 1000, waited, total_nanos: nanos(waited), longest });
+        (run.traffic.busiest_node_messages, run.traffic.handled_messages) = (waited, 1000);
+    }
+    let mut wrong = Vec::new();
+    for (metric, unmet, met, words, records) in [
+        (
+            "wrong_opinions",
+            "below = 16",
+            "below = 25",
+            "the value is 15, judged by 24.74, the upper end",
+            &runs_with_wrong_opinions,
+        ),
+        (
+            "wrong_opinions",
+            "above = 14",
+            "above = 8",
+            "the value is 15, judged by 8.395, the lower end",
+            &runs_with_wrong_opinions,
+        ),
+        (
+            "wrong_opinions_per_pair_day",
+            "below = 13",
+            "below = 20",
+            "the value is 12, judged by 19.79, the upper",
+            &runs_with_wrong_opinions,
+        ),
+        (
+            "false_positives_per_node_day",
+            "above = 11",
+            "above = 6",
+            "judged by 6.716, the lower",
+            &runs_with_wrong_opinions,
+        ),
+        (
+            "wrong_opinion_recurrence_s_mean",
+            "below = \"2h 1m\"",
+            "below = \"4h\"",
+            "7200 s, judged by",
+            &runs_with_wrong_opinions,
+        ),
+        (
+            "wrong_opinion_recurrence_s_mean",
+            "above = \"1h 59m\"",
+            "above = \"1h\"",
+            "the lower end",
+            &runs_with_wrong_opinions,
+        ),
+        (
+            "good_period_s_mean",
+            "above = \"1h 59m\"",
+            "above = \"1h\"",
+            "the value is 7190 s, judged by 4359 s",
+            &runs_with_wrong_opinions,
+        ),
+        (
+            "query_accuracy",
+            "above = 0.9985",
+            "above = 0.997",
+            "judged by 0.9979, the lower end",
+            &runs_with_wrong_opinions,
+        ),
+        (
+            "query_accuracy",
+            "below = 0.9987",
+            "below = 0.9995",
+            "judged by 0.9993, the upper end",
+            &runs_with_wrong_opinions,
+        ),
+        (
+            "false_downtime_s",
+            "below = 151",
+            "below = 230",
+            "the value is 150 s, judged by 224.5 s",
+            &runs_with_wrong_opinions,
+        ),
+        (
+            "detection_s_mean",
+            "below = \"20s\"",
+            "below = \"23s\"",
+            "the value is 19.84 s, judged by 22.46 s",
+            &runs_with_crashes,
+        ),
+        (
+            "detection_s_mean",
+            "above = \"19s\"",
+            "above = \"16s\"",
+            "the lower end of its 95 %",
+            &runs_with_crashes,
+        ),
+        (
+            "detection_s_p50",
+            "below = \"21s\"",
+            "below = \"26s\"",
+            "the value is 20 s, judged by 23 s",
+            &runs_with_crashes,
+        ),
+        (
+            "detection_s_p90",
+            "above = \"27s\"",
+            "above = \"20s\"",
+            "the value is 28 s, judged by 26 s",
+            &runs_with_crashes,
+        ),
+        ("queued_share", "below = 0.121", "below = 0.2", "the value is 0.12, judged by 0.1697", &waiting),
+        (
+            "queue_wait_s_mean",
+            "below = \"121ms\"",
+            "below = \"200ms\"",
+            "the value is 120 ms, judged by 169.7 ms",
+            &waiting,
+        ),
+        (
+            "load_imbalance",
+            "above = 1.3",
+            "above = 0.5",
+            "the value is 1.32, judged by 0.7735, the lower",
+            &waiting,
+        ),
+        (
+            "queue_wait_s_max",
+            "above = \"1s\"",
+            "above = \"900ms\"",
+            "the value is 1 s, judged by 1 s, the lower",
+            &waiting,
+        ),
+    ] {
+        let (no, yes) = (check(metric, unmet, records), check(metric, met, records));
+        let says = |expectation_result: &ExpectationResult| expectation_result.text.contains(words);
+        if no.met || !yes.met || !says(&no) || !says(&yes) {
+            wrong.push(format!("{words}\n  {}\n  {}", no.text, yes.text));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn totals_are_compared_without_an_interval() {
+    let run = [run_with_detections([1, 2, 3])];
+    for (bound, met) in [("below = 4", true), ("below = 3", false), ("above = 2, below = 4", true)] {
+        let expectation_result = check("crashes", bound, &run);
+        assert_eq!(expectation_result.met, met, "{}", expectation_result.text);
+        assert!(expectation_result.text.ends_with("; the value is 3"), "{}", expectation_result.text);
+    }
+}
+
+#[test]
+fn expectations_with_two_bounds_use_both_interval_ends() {
+    let runs_with_crashes =
+        [run_with_detections(10..30), run_with_detections(11..32), run_with_detections(9..30)];
+    for (bound, met) in [
+        ("above = \"16s\", below = \"23s\"", true),
+        ("above = \"16s\", below = \"20s\"", false),
+        ("above = \"19s\", below = \"23s\"", false),
+    ] {
+        let expectation_result = check("detection_s_mean", bound, &runs_with_crashes);
+        assert_eq!(expectation_result.met, met, "{}", expectation_result.text);
+        assert!(expectation_result.text.contains("judged by 17."), "{}", expectation_result.text);
+        assert!(
+            expectation_result.text.ends_with(" s, the ends of its 95 % interval"),
+            "{}",
+            expectation_result.text
+        );
+    }
+}
+
+/// No event in 30 observed hours means at most 2.996 events: one in ten hours, or 2.4 per day.
+#[test]
+fn unobserved_events_are_judged_by_their_upper_limit() {
+    let quiet_run = [quiet_run(), quiet_run(), quiet_run()];
+    for (metric, bound, met, words) in [
+        ("wrong_opinions", "below = 3", true, "none was seen, judged by 2.996, the upper end"),
+        ("wrong_opinions", "below = 2.9", false, "none was seen, judged by 2.996, the upper end"),
+        ("wrong_opinions_loss", "below = 2.9", false, "none was seen, judged by 2.996"),
+        ("false_suspicions", "below = 1", false, "none was seen, judged by 2.996"),
+        ("flaps", "below = 1", false, "none was seen, judged by 2.996"),
+        ("wrong_opinions_per_pair_day", "below = 2.4", true, "none was seen, judged by 2.397"),
+        ("false_positives_per_node_day", "below = 2.3", false, "none was seen, judged by 2.397"),
+        ("false_positives_per_node_day", "above = 0", false, "none was seen, judged by 0, the lower end"),
+        (
+            "wrong_opinion_recurrence_s_mean",
+            "above = \"10h\"",
+            true,
+            "the value is ∞ s, judged by 36,051 s, the lower end",
+        ),
+        (
+            "good_period_s_mean",
+            "above = \"11h\"",
+            false,
+            "the value is ∞ s, judged by 36,051 s, the lower end",
+        ),
+        ("good_period_s_mean", "below = \"1000h\"", false, "there is no upper limit: simulate longer"),
+        ("query_accuracy", "above = 0.5", false, "set an expectation for wrong_opinions_per_pair_day"),
+        ("false_downtime_s", "below = 100", false, "such as false_positives_per_node_day"),
+        (
+            "wrong_opinion_s_mean",
+            "below = \"1h\"",
+            false,
+            "there is nothing to measure, because it never happened",
+        ),
+        ("elections", "below = 1", false, "there is nothing to measure, because it never happened or cannot"),
+    ] {
+        let expectation_result = check(metric, bound, &quiet_run);
+        assert_eq!(expectation_result.met, met, "{}", expectation_result.text);
+        assert!(expectation_result.text.contains(words), "{}", expectation_result.text);
+    }
+}
+
+#[test]
+fn missing_interval_ends_fail_with_advice() {
+    let runs_with_crashes =
+        [run_with_detections(10..30), run_with_detections(11..32), run_with_detections(9..30)];
+    let one_of_three = [run_with_detections(10..30), quiet_run(), quiet_run()];
+    let waiting = |run: RunRecord| {
+        let waiting = WaitTimes { handled: 9, waited: 1, total_nanos: nanos(1), longest: Span::SECOND };
+        RunRecord { traffic: MessageCounts { wait_times: Some(waiting), ..run.traffic.clone() }, ..run }
+    };
+    let queues = [waiting(quiet_run()), waiting(quiet_run())];
+    let single_run = [run_with_wrong_opinions(5)];
+    for (metric, bound, words, records) in [
+        ("detection_s_p99", "below = \"1h\"", "at least 368 detected crashes", &runs_with_crashes[..]),
+        ("detection_s_p999", "below = \"1h\"", "at least 3688 detected crashes", &runs_with_crashes),
+        (
+            "detection_s_max",
+            "below = \"1h\"",
+            "set an expectation for a quantile, such as detection_s_p99",
+            &runs_with_crashes,
+        ),
+        ("queue_wait_s_max", "below = \"1h\"", "set an expectation for the mean", &queues),
+        ("detection_s_mean", "below = \"1h\"", "events occurred in only one run", &one_of_three),
+        (
+            "wrong_opinion_s_mean",
+            "below = \"1h\"",
+            "one run gives no interval: use more replications",
+            &single_run,
+        ),
+        ("query_accuracy", "above = 0.1", "one run gives no interval: use more replications", &single_run),
+        ("false_downtime_s", "below = 1000", "one run gives no interval", &single_run),
+        ("messages_per_s", "below = 1000", "one run gives no interval", &single_run),
+    ] {
+        let expectation_result = check(metric, bound, records);
+        assert!(
+            !expectation_result.met && expectation_result.text.contains(words),
+            "{}",
+            expectation_result.text
+        );
+    }
+    assert!(
+        check("wrong_opinions", "below = 12", &single_run).met,
+        "a count has an interval even in a single run"
+    );
+}

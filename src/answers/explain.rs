@@ -1,0 +1,412 @@
+//! Compares theory with the simulation: each claim with its formula, its numbers, and whether the runs agree.
+
+use serde::Serialize;
+
+use super::charts::interval_text;
+use super::predicted_detection;
+use super::setup::{cluster_text, conditions_text};
+use super::summary::Summary;
+use crate::analysis::theory::{
+    ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit, theory_claims,
+};
+use crate::answers::formats::{Block, Report, ReportTable, serialize_precisely};
+use crate::base::statistics::special::student_quantile;
+use crate::base::statistics::{self, Estimate, Interval};
+use crate::base::units::numbers::{counted, format_number, format_seconds};
+use crate::model::metrics::{CrashDuration, Metric, MetricFormula, RunRecord};
+use crate::model::scenario::Scenario;
+
+/// The claims of theory about a scenario and, if it was simulated, the measured values.
+pub(crate) struct Explanation<'a> {
+    scenario: &'a Scenario,
+    claims: Vec<(TheoryClaim, Option<SimulatedValue>)>,
+    simulated: bool,
+}
+
+/// The measured value for a claim.
+struct SimulatedValue {
+    value: Option<f64>,
+    /// At 95 % confidence.
+    interval: Option<Interval>,
+    agreement: Agreement,
+}
+
+/// Whether the runs agree with a claim.
+#[derive(Clone, Debug, PartialEq)]
+enum Agreement {
+    Agrees,
+    Disagrees,
+    /// The runs cannot decide it, for this reason.
+    CannotTell(String),
+}
+
+/// The probability of rejecting a correct claim, over both sides of the interval.
+const FALSE_DISAGREEMENT_PROBABILITY: f64 = 1e-4;
+/// The same probability for the printed 95 % intervals.
+const PRINTED_ERROR_PROBABILITY: f64 = 0.05;
+/// If theory expects fewer events than this, seeing none decides nothing.
+const MIN_EXPECTED_EVENTS: f64 = 3.0;
+/// The error from rounding durations to whole nanoseconds, in seconds.
+const ROUNDING_ERROR_S: f64 = 4e-9;
+/// The relative rounding error of any value.
+const RELATIVE_ROUNDING_ERROR: f64 = 1e-9;
+
+impl<'a> Explanation<'a> {
+    /// The claims of theory, without simulation.
+    pub(crate) fn of(scenario: &'a Scenario) -> Explanation<'a> {
+        let claims = theory_claims(scenario, &[]);
+        let claims = claims.into_iter().map(|claim| (claim, None)).collect();
+        Explanation { scenario, claims, simulated: false }
+    }
+
+    /// The claims of theory, compared with the results of the runs.
+    pub(crate) fn with_runs(
+        scenario: &'a Scenario,
+        summary: &Summary,
+        records: &[RunRecord],
+    ) -> Explanation<'a> {
+        let compare = |claim: TheoryClaim| {
+            let simulated = SimulatedValue::of(&claim, summary, records);
+            (claim, Some(simulated))
+        };
+        let claims = theory_claims(scenario, records);
+        let claims = claims.into_iter().map(compare).collect();
+        Explanation { scenario, claims, simulated: true }
+    }
+
+    /// The number of claims that the runs agree with, and the descriptions of those that they disagree with.
+    pub(crate) fn agreements(&self) -> (usize, Vec<&str>) {
+        let with = |wanted: Agreement| {
+            let claims = self.claims.iter();
+            claims.filter(move |(_, simulated)| {
+                simulated.as_ref().is_some_and(|simulated| simulated.agreement == wanted)
+            })
+        };
+        (
+            with(Agreement::Agrees).count(),
+            with(Agreement::Disagrees).map(|(claim, _)| &claim.description[..]).collect(),
+        )
+    }
+
+    /// The report.
+    pub(crate) fn report(&self) -> Report {
+        let answer = match predicted_detection(self.scenario) {
+            Some(detection) => format!("The detection time in theory: {detection}."),
+            None => "No formula gives the detection time; hbsim run simulates it.".to_owned(),
+        };
+        let setup =
+            format!("{} The cluster runs {}.", cluster_text(self.scenario), conditions_text(self.scenario));
+        let overview = super::conditions_notes(self.scenario).chain(self.blocks()).collect();
+        Report { answer, setup, overview, title: self.scenario.name.clone(), ..Report::default() }
+            .with_object(&self.object())
+    }
+
+    /// Whether theory and simulation agree, the claims, and their formulas.
+    pub(super) fn blocks(&self) -> Vec<Block> {
+        let mut blocks = vec![Block::Paragraph(self.conclusion())];
+        let (mut rows, mut formulas) = (Vec::new(), Vec::new());
+        let columns = &["", "#theory", "#simulated", ""][..if self.simulated { 4 } else { 2 }];
+        for topic in ClaimTopic::ALL {
+            let claims: Vec<_> = self.claims.iter().filter(|(claim, _)| claim.topic == topic).collect();
+            if claims.is_empty() {
+                continue;
+            }
+            rows.push([vec![topic.word().to_owned()], vec![String::new(); columns.len() - 1]].concat());
+            rows.extend(claims.iter().map(|(claim, simulated)| claim_row(claim, simulated.as_ref())));
+            let facts = claims
+                .iter()
+                .map(|(claim, simulated)| (claim.description.clone(), derivation(claim, simulated.as_ref())));
+            formulas.extend([
+                Block::Paragraph(format!("Formulas for {}:", topic.word())),
+                Block::Facts(facts.collect()),
+            ]);
+        }
+        blocks.push(Block::Table(ReportTable::new(columns, rows)));
+        blocks.extend(formulas);
+        blocks.push(Block::Note(
+            "Theory assumes that crashes happen at random times within the interval.".to_owned(),
+        ));
+        if self.simulated {
+            let rule = "A mean disagrees if it lies outside the 99.99 % interval. A limit disagrees if any value exceeds it.";
+            blocks.push(Block::Note(rule.to_owned()));
+        }
+        blocks
+    }
+
+    fn conclusion(&self) -> String {
+        let (agreed, disagreeing) = self.agreements();
+        let agreed = counted(agreed as f64, "claim");
+        match (self.simulated, disagreeing.is_empty()) {
+            (false, _) => "Add --run to compare theory with the simulation.".to_owned(),
+            (true, true) => format!("The simulation confirms {agreed} and contradicts none."),
+            (true, false) => {
+                format!("The simulation confirms {agreed} and contradicts these: {}.", disagreeing.join("; "))
+            }
+        }
+    }
+
+    /// The claims as a JSON object.
+    fn object(&self) -> ExplanationJson<'_> {
+        ExplanationJson {
+            scenario: &self.scenario.name,
+            replications: self.scenario.replications,
+            simulated: self.simulated,
+            claims: self.claims.iter().map(|(claim, seen)| ClaimJson::of(claim, seen.as_ref())).collect(),
+        }
+    }
+}
+
+impl SimulatedValue {
+    fn of(claim: &TheoryClaim, summary: &Summary, records: &[RunRecord]) -> SimulatedValue {
+        let cannot = |why: &str| Agreement::CannotTell(why.to_owned());
+        let without_value = |agreement| SimulatedValue { value: None, interval: None, agreement };
+        let detection_times =
+            |class| records.iter().flat_map(move |run| CrashDuration::Detection(class).seconds(run));
+        let extreme = match claim.observable {
+            None => return without_value(cannot("")),
+            Some(Observable::Metric(metric)) => {
+                return SimulatedValue::from_metric(claim, metric, summary, records);
+            }
+            Some(Observable::ShortestDetection(class)) => detection_times(class).reduce(f64::min),
+            Some(Observable::LongestDetection(class)) => detection_times(class).reduce(f64::max),
+        };
+        let Some(value) = extreme else { return without_value(cannot("no crash was detected")) };
+        let agreement = match claim.value {
+            PredictedValue::Unknown(_) => cannot(""),
+            _ => agreement_of(claim, Interval { low: value, high: value }),
+        };
+        SimulatedValue { value: Some(value), interval: None, agreement }
+    }
+
+    /// Compares a claim with a metric of the summary.
+    fn from_metric(
+        claim: &TheoryClaim,
+        metric: Metric,
+        summary: &Summary,
+        records: &[RunRecord],
+    ) -> SimulatedValue {
+        let cannot = |why: &str| Agreement::CannotTell(why.to_owned());
+        let Some(Estimate { value, interval }) = summary.estimates.get(metric) else {
+            return SimulatedValue {
+                value: None,
+                interval: None,
+                agreement: cannot("no such event was seen"),
+            };
+        };
+        let simulated = |agreement| SimulatedValue { value: Some(value), interval, agreement };
+        if claim.value.number().is_none() {
+            return simulated(cannot(""));
+        }
+        if let Some(why) = &claim.not_comparable {
+            return simulated(cannot(why));
+        }
+        if value.is_infinite() && matches!(metric.formula(), MetricFormula::CrashDuration(..)) {
+            return simulated(cannot("some crashes were never detected"));
+        }
+        let Some(wide) = wide_interval(metric, interval, records) else {
+            return simulated(cannot("there are too few events for an interval"));
+        };
+        let theory = claim.value.number().unwrap_or_default();
+        let agreement = match agreement_of(claim, wide) {
+            Agreement::Agrees if is_inconclusive(metric, value, theory, wide, records) => {
+                cannot("there were too few events")
+            }
+            agreement => agreement,
+        };
+        simulated(agreement)
+    }
+}
+
+/// Whether the interval is too wide to decide anything: no event was seen and few were expected, or the interval is wider
+/// than twice the expected value.
+fn is_inconclusive(metric: Metric, value: f64, theory: f64, wide: Interval, records: &[RunRecord]) -> bool {
+    let counts = event_counts(metric.formula(), records);
+    if let Some(counts) = counts {
+        let observed: u64 = counts.iter().map(|(count, _)| count).sum();
+        let exposure: f64 = counts.iter().map(|(_, exposure)| exposure).sum();
+
+        let expected = match metric {
+            Metric::WrongOpinions => theory,
+            Metric::WrongOpinionRecurrenceMean => exposure / theory,
+            _ => exposure * theory,
+        };
+        return observed == 0 && expected > 0.0 && expected < MIN_EXPECTED_EVENTS;
+    }
+    let is_exact = wide.low == wide.high || value == 0.0;
+    !is_exact && (wide.high - wide.low) > 2.0 * theory.abs()
+}
+
+/// The interval with an error probability of [`FALSE_DISAGREEMENT_PROBABILITY`].
+fn wide_interval(metric: Metric, interval: Option<Interval>, records: &[RunRecord]) -> Option<Interval> {
+    let tail = FALSE_DISAGREEMENT_PROBABILITY / 2.0;
+    if let Some(events) = event_counts(metric.formula(), records) {
+        let total = statistics::expected_total_interval(&events, tail)?;
+        let exposure: f64 = events.iter().map(|(_, exposure)| exposure).sum();
+        return Some(match metric.formula() {
+            MetricFormula::RareCount(_) => total,
+            MetricFormula::Recurrence(_) => {
+                Interval { low: exposure / total.high, high: exposure / total.low }
+            }
+            _ => Interval { low: total.low / exposure, high: total.high / exposure },
+        });
+    }
+    let Interval { low, high } = interval?;
+    let freedom = records.len() as f64 - 1.0;
+    let factor = student_quantile(1.0 - tail, freedom)
+        / student_quantile(1.0 - PRINTED_ERROR_PROBABILITY / 2.0, freedom);
+    let (middle, half) = (f64::midpoint(low, high), (high - low) / 2.0 * factor);
+    Some(Interval { low: middle - half, high: middle + half })
+}
+
+/// The number of events in each run and their exposure, if the metric counts rare events.
+fn event_counts(formula: MetricFormula, records: &[RunRecord]) -> Option<Vec<(u64, f64)>> {
+    match formula {
+        MetricFormula::RareCount(count) => Some(records.iter().map(|run| (count(run), 1.0)).collect()),
+        MetricFormula::Rate(events) | MetricFormula::Recurrence(events) => {
+            Some(records.iter().map(events).collect())
+        }
+        _ => None,
+    }
+}
+
+/// Whether a claim is consistent with an interval.
+fn agreement_of(claim: &TheoryClaim, Interval { low, high }: Interval) -> Agreement {
+    let rounding = if claim.unit == ValueUnit::Seconds { ROUNDING_ERROR_S } else { 0.0 };
+    let tolerance = |value: f64| claim.tolerance + rounding + RELATIVE_ROUNDING_ERROR * value.abs();
+    let agrees = match claim.value {
+        PredictedValue::Exactly(value) => value >= low - tolerance(value) && value <= high + tolerance(value),
+        PredictedValue::AtLeast(value) => high >= value - tolerance(value),
+        PredictedValue::AtMost(value) => low <= value + tolerance(value),
+        PredictedValue::Unknown(_) => true,
+    };
+    if agrees { Agreement::Agrees } else { Agreement::Disagrees }
+}
+
+/// The claim and its value. If it was simulated, also the measured value and whether both agree.
+fn claim_row(claim: &TheoryClaim, simulated: Option<&SimulatedValue>) -> Vec<String> {
+    let format = |value: f64| format_value(claim.unit, value);
+    let theory = match claim.value {
+        PredictedValue::Exactly(value) => format(value),
+        PredictedValue::AtLeast(value) => format!("≥ {}", format(value)),
+        PredictedValue::AtMost(value) => format!("≤ {}", format(value)),
+        PredictedValue::Unknown(_) => "unknown".to_owned(),
+    };
+    let mut row = vec![format!("  {}", claim.description), theory];
+    if let Some(SimulatedValue { value, agreement, .. }) = simulated {
+        let agreement = match agreement {
+            Agreement::Agrees => "agrees",
+            Agreement::Disagrees => "DISAGREES",
+            Agreement::CannotTell(why) if why.is_empty() || claim.value.number().is_none() => "",
+            Agreement::CannotTell(_) => "cannot tell",
+        };
+        row.extend([value.map(format).unwrap_or_default(), agreement.to_owned()]);
+    }
+    row
+}
+
+/// The formula with its numbers, or why there is none, and how sure the simulation is.
+fn derivation(claim: &TheoryClaim, simulated: Option<&SimulatedValue>) -> String {
+    let formula = match &claim.value {
+        PredictedValue::Unknown(why) => format!("no formula: {why}"),
+        _ if claim.numbers.is_empty() => claim.formula.clone(),
+        _ => format!("{} = {}", claim.formula, claim.numbers),
+    };
+    match simulated {
+        Some(SimulatedValue { agreement: Agreement::CannotTell(why), .. }) if !why.is_empty() => {
+            format!("{formula}; cannot tell: {why}")
+        }
+        Some(&SimulatedValue { value: Some(value), interval: interval @ Some(_), .. })
+            if value.is_finite() =>
+        {
+            let interval =
+                interval_text(Estimate { value, interval }, |value| format_value(claim.unit, value));
+            format!("{formula}; simulated (95 %): {interval}")
+        }
+        _ => formula,
+    }
+}
+
+fn format_value(unit: ValueUnit, value: f64) -> String {
+    match unit {
+        ValueUnit::Number => format_number(value),
+        ValueUnit::Seconds => format_seconds(value),
+        ValueUnit::Share => format!("{} %", format_number(value * 100.0)),
+    }
+}
+
+/// The JSON object.
+#[derive(Serialize)]
+struct ExplanationJson<'a> {
+    scenario: &'a str,
+    replications: u32,
+    simulated: bool,
+    claims: Vec<ClaimJson<'a>>,
+}
+
+/// A claim in JSON.
+#[derive(Serialize)]
+struct ClaimJson<'a> {
+    topic: &'a str,
+    claim: &'a str,
+    formula: &'a str,
+    numbers: &'a str,
+    /// How the value is meant: `is`, `at least`, `at most` or `not known`.
+    relation: &'a str,
+    #[serde(serialize_with = "serialize_precisely")]
+    value: Option<f64>,
+    unit: &'a str,
+    /// Why the value is not known.
+    reason: &'a str,
+    metric: Option<&'a str>,
+    #[serde(serialize_with = "serialize_precisely")]
+    simulated: Option<f64>,
+    #[serde(serialize_with = "serialize_precisely")]
+    low: Option<f64>,
+    #[serde(serialize_with = "serialize_precisely")]
+    high: Option<f64>,
+    agreement: Option<&'a str>,
+    /// Why the runs cannot decide it.
+    note: &'a str,
+}
+
+impl<'a> ClaimJson<'a> {
+    fn of(claim: &'a TheoryClaim, simulated: Option<&'a SimulatedValue>) -> ClaimJson<'a> {
+        let (relation, reason) = match &claim.value {
+            PredictedValue::Exactly(_) => ("is", ""),
+            PredictedValue::AtLeast(_) => ("at least", ""),
+            PredictedValue::AtMost(_) => ("at most", ""),
+            PredictedValue::Unknown(why) => ("not known", why.as_str()),
+        };
+        let (agreement, note) = match simulated.map(|simulated| &simulated.agreement) {
+            None => (None, ""),
+            Some(Agreement::Agrees) => (Some("agrees"), ""),
+            Some(Agreement::Disagrees) => (Some("disagrees"), ""),
+            Some(Agreement::CannotTell(why)) => (Some("cannot tell"), why.as_str()),
+        };
+        let interval = simulated.and_then(|simulated| simulated.interval);
+        ClaimJson {
+            topic: claim.topic.word(),
+            claim: &claim.description,
+            formula: &claim.formula,
+            numbers: &claim.numbers,
+            relation,
+            value: claim.value.number(),
+            unit: match claim.unit {
+                ValueUnit::Seconds => "seconds",
+                ValueUnit::Number => "number",
+                ValueUnit::Share => "share",
+            },
+            reason,
+            metric: claim.observable.map(|observable| match observable {
+                Observable::Metric(metric) => metric.name(),
+                Observable::ShortestDetection(_) => "the shortest detection",
+                Observable::LongestDetection(_) => "the longest detection",
+            }),
+            simulated: simulated.and_then(|simulated| simulated.value),
+            low: interval.map(|interval| interval.low),
+            high: interval.map(|interval| interval.high),
+            agreement,
+            note,
+        }
+    }
+}

@@ -1,0 +1,311 @@
+//! The data of charts. The scripts of the page decide how they look.
+
+use serde::Serialize;
+
+use crate::base::units::range::MinMax;
+
+/// A chart.
+#[derive(Clone, Debug, Serialize)]
+pub struct Chart {
+    /// The finding.
+    pub title: String,
+    /// Describes the chart in a sentence, for readers who cannot see it.
+    pub summary: String,
+    /// The data.
+    pub drawing: Drawing,
+}
+
+/// The kinds of charts.
+#[derive(Clone, Debug, Serialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum Drawing {
+    /// Curves: a distribution with its theoretical curve, a rate over time, a metric over a swept key.
+    Curves {
+        /// The horizontal axis.
+        x: NumberAxis,
+        /// The vertical axis.
+        y: NumberAxis,
+        /// The curves.
+        curves: Vec<Curve>,
+        /// Vertical lines that mark certain values.
+        vertical_lines: Vec<VerticalLine>,
+    },
+    /// Stacked bars over periods of time: the number of events in each category.
+    StackedBars {
+        /// The horizontal axis.
+        x: NumberAxis,
+        /// The vertical axis.
+        y: NumberAxis,
+        /// The categories, from bottom to top.
+        categories: Vec<String>,
+        /// The bars.
+        bars: Vec<StackedBar>,
+        /// Vertical lines that mark certain values.
+        vertical_lines: Vec<VerticalLine>,
+    },
+    /// One lane for each node: its faults and the opinions of its observers.
+    Lanes {
+        /// The horizontal axis.
+        x: NumberAxis,
+        /// The lanes, from top to bottom.
+        lanes: Vec<Lane>,
+        /// The start of the time range.
+        from: f64,
+        /// The end of the time range.
+        until: f64,
+    },
+    /// Values with their intervals, one below the other.
+    ErrorBars {
+        /// The axis of the values.
+        x: NumberAxis,
+        /// The values, from top to bottom.
+        bars: Vec<ErrorBar>,
+    },
+    /// A heatmap.
+    Heatmap {
+        /// The columns.
+        x: CategoryAxis,
+        /// The rows.
+        y: CategoryAxis,
+        /// The scale of the colours.
+        colour: NumberAxis,
+        /// The cells. Missing cells stay empty.
+        cells: Vec<HeatmapCell>,
+    },
+    /// A scatter plot with its Pareto front.
+    Points {
+        /// The horizontal axis.
+        x: NumberAxis,
+        /// The vertical axis.
+        y: NumberAxis,
+        /// The points.
+        points: Vec<ScatterPoint>,
+    },
+}
+
+/// An axis of numbers.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct NumberAxis {
+    /// The label, with the unit: `seconds after the crash`.
+    pub label: String,
+    /// The unit, which decides how values are formatted.
+    pub unit: AxisUnit,
+    /// Whether the axis is logarithmic. Such an axis has no zero: a value of zero is drawn at its upper limit, or not at
+    /// all.
+    pub logarithmic: bool,
+}
+
+impl NumberAxis {
+    /// The same axis, logarithmic if the largest of the values is at least 30 times the smallest.
+    pub(crate) fn fitted_to(self, values: impl Iterator<Item = f64>) -> NumberAxis {
+        let (min, max) =
+            values.fold((f64::INFINITY, 0.0), |(min, max), value| (value.min(min), value.max(max)));
+        NumberAxis { logarithmic: min > 0.0 && max >= 30.0 * min, ..self }
+    }
+}
+
+/// The unit of the numbers on an axis.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum AxisUnit {
+    /// No unit.
+    #[default]
+    Number,
+    /// Seconds, formatted as `250 ms`, `12.6 s`, `3 m`.
+    Seconds,
+    /// A fraction of one, formatted in percent.
+    Share,
+    /// Bytes per second, formatted as `251 kB/s`.
+    ByteRate,
+}
+
+/// A curve.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Curve {
+    /// The name in the legend.
+    pub name: String,
+    /// Whether the value stays constant between two points.
+    pub stepped: bool,
+    /// The points, from left to right.
+    pub points: Vec<[f64; 2]>,
+    /// The 95 % confidence band.
+    pub band: Vec<BandPoint>,
+    /// Points where nothing was observed, at their upper limit. They are arrows, and not part of the line.
+    pub upper_limits: Vec<[f64; 2]>,
+}
+
+/// A vertical line that marks a value.
+#[derive(Clone, Debug, Serialize)]
+pub struct VerticalLine {
+    /// The horizontal position.
+    pub at: f64,
+    /// The label.
+    pub label: String,
+}
+
+/// A stacked bar.
+#[derive(Clone, Debug, Serialize)]
+pub struct StackedBar {
+    /// The left end.
+    pub from: f64,
+    /// The right end.
+    pub until: f64,
+    /// The height of each category, in their order.
+    pub heights: Vec<f64>,
+}
+
+/// The lane of a node.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Lane {
+    /// The name of the node.
+    pub name: String,
+    /// The heading above this lane and its neighbours of the same group, if there are several groups.
+    pub group: String,
+    /// When an observer received its heartbeats, if they are shown.
+    pub heartbeats: Vec<f64>,
+    /// The periods with a fault. At all other times the node was up.
+    pub states: Vec<ConditionPeriod>,
+    /// The periods in which an observer suspected the node or considered it dead.
+    pub opinions: Vec<OpinionPeriod>,
+}
+
+/// A period in which a node had a fault or was the leader.
+#[derive(Clone, Debug, Serialize)]
+pub struct ConditionPeriod {
+    /// The start.
+    pub from: f64,
+    /// The end.
+    pub until: f64,
+    /// The condition of the node.
+    pub condition: NodeCondition,
+    /// Whether it is the crash by which an action restarts or fences the node.
+    pub by_action: bool,
+    /// Details for the tooltip.
+    pub note: String,
+}
+
+/// A fault or a role of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum NodeCondition {
+    /// The process has crashed.
+    Crashed,
+    /// The process is paused.
+    Paused,
+    /// A network partition separates the node from others.
+    Partitioned,
+    /// The node is slow, its links lose more messages, or its clock is wrong.
+    Degraded,
+    /// The node acts as the leader.
+    Leader,
+}
+
+impl NodeCondition {
+    /// The condition as an adjective.
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            NodeCondition::Crashed => "crashed",
+            NodeCondition::Paused => "paused",
+            NodeCondition::Partitioned => "partitioned",
+            NodeCondition::Degraded => "degraded",
+            NodeCondition::Leader => "leader",
+        }
+    }
+}
+
+/// A period in which an observer did not trust a node.
+#[derive(Clone, Debug, Serialize)]
+pub struct OpinionPeriod {
+    /// The name of the observer.
+    pub observer: String,
+    /// The start.
+    pub from: f64,
+    /// The end.
+    pub until: f64,
+    /// Whether the observer considered the node dead, instead of only suspecting it.
+    pub dead: bool,
+    /// Whether the node was up at the start of the period.
+    pub wrong: bool,
+}
+
+/// A value with its interval.
+#[derive(Clone, Debug, Serialize)]
+pub struct ErrorBar {
+    /// The name.
+    pub name: String,
+    /// The group. All values of a group have the same colour.
+    pub group: String,
+    /// The value; `None` if nothing was observed and only the upper limit `high` is known.
+    pub value: Option<f64>,
+    /// The lower end of the 95 % interval.
+    pub low: Option<f64>,
+    /// The upper end of the 95 % interval.
+    pub high: Option<f64>,
+}
+
+/// An axis of categories.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct CategoryAxis {
+    /// The label.
+    pub label: String,
+    /// The names of the categories, in order.
+    pub categories: Vec<String>,
+}
+
+/// A cell of a heatmap.
+#[derive(Clone, Debug, Serialize)]
+pub struct HeatmapCell {
+    /// The index of the column.
+    pub column: usize,
+    /// The index of the row.
+    pub row: usize,
+    /// The value, which decides the colour.
+    pub value: f64,
+    /// The text in the cell.
+    pub text: String,
+    /// Whether `value` is only an upper limit.
+    pub is_bound: bool,
+    /// The text of the tooltip.
+    pub tooltip: String,
+}
+
+/// A point with the intervals of both values.
+#[derive(Clone, Debug, Serialize)]
+pub struct ScatterPoint {
+    /// The horizontal value.
+    pub x: f64,
+    /// The 95 % interval of `x`.
+    pub x_range: Option<MinMax>,
+    /// The vertical value.
+    pub y: f64,
+    /// The 95 % interval of `y`.
+    pub y_range: Option<MinMax>,
+    /// Whether `y` is only an upper limit.
+    pub is_bound: bool,
+    /// The group. All points of a group have the same colour and symbol.
+    pub group: String,
+    /// The text of the tooltip.
+    pub tooltip: String,
+    /// Whether the point is on the Pareto front: no other point is better in both values.
+    pub on_front: bool,
+    /// The text next to the point, if any.
+    pub label: String,
+}
+
+/// The limits of a confidence band at one horizontal position.
+#[derive(Clone, Copy, Debug)]
+pub struct BandPoint {
+    /// The position.
+    pub x: f64,
+    /// The lower limit.
+    pub low: f64,
+    /// The upper limit.
+    pub high: f64,
+}
+
+impl Serialize for BandPoint {
+    /// A list keeps the page small.
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        [self.x, self.low, self.high].serialize(serializer)
+    }
+}

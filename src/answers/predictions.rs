@@ -1,0 +1,234 @@
+//! A table of what theory predicts for several scenarios.
+
+use std::collections::BTreeMap;
+
+use crate::analysis::theory::{PredictedValue, Prediction, timeout_range};
+use crate::answers::formats::{Block, DataTable, Report, ReportTable, push_wrapped};
+use crate::base::units::numbers::{
+    format_number, format_seconds, format_seconds_in_one_unit, precise_number,
+};
+use crate::base::units::range::MinMax;
+use crate::base::units::time::Span;
+use crate::model::metrics::DetectedBy;
+use crate::model::scenario::Scenario;
+
+/// What theory predicts for a scenario, and its main parameters.
+pub(crate) struct SystemPrediction {
+    name: String,
+    nodes: u32,
+    interval: Span,
+    /// The shortest and the longest timeout.
+    timeout: Option<MinMax<Span>>,
+    prediction: Prediction,
+    evidence: String,
+}
+
+impl SystemPrediction {
+    /// Predicts the behaviour of a scenario. `name` is shown in the table.
+    pub(crate) fn of(name: &str, scenario: &Scenario) -> SystemPrediction {
+        SystemPrediction {
+            name: name.to_owned(),
+            nodes: scenario.members.node_count(),
+            interval: scenario.heartbeat_timing().interval,
+            timeout: timeout_range(scenario),
+            prediction: Prediction::of(scenario),
+            evidence: scenario.evidence.clone(),
+        }
+    }
+
+    /// The predicted values. Some columns are lower or upper bounds by themselves.
+    fn values(&self) -> [(&PredictedValue, BoundDirection); 4] {
+        let Prediction { earliest, mean, latest, messages_per_s, .. } = &self.prediction;
+        [
+            (earliest, BoundDirection::Lower),
+            (mean, BoundDirection::Neither),
+            (latest, BoundDirection::Upper),
+            (messages_per_s, BoundDirection::Neither),
+        ]
+    }
+
+    fn cells(&self) -> Vec<String> {
+        let timeout =
+            self.timeout.map_or_else(|| UNKNOWN.to_owned(), |MinMax { min, max }| format_range(min, max));
+        let mut cells =
+            vec![self.name.clone(), format_number(f64::from(self.nodes)), self.interval.to_string(), timeout];
+        for ((value, side), format) in
+            self.values().into_iter().zip([format_seconds, format_seconds, format_seconds, format_number])
+        {
+            cells.push(format_prediction(value, side, format));
+        }
+        cells
+    }
+
+    fn row(&self) -> Vec<String> {
+        let end = |end: Option<Span>| end.map_or_else(String::new, |end| precise_number(end.seconds()));
+        let mut row = vec![
+            self.name.clone(),
+            self.nodes.to_string(),
+            precise_number(self.interval.seconds()),
+            end(self.timeout.map(|timeout| timeout.min)),
+            end(self.timeout.map(|timeout| timeout.max)),
+        ];
+        for (value, _) in self.values() {
+            row.push(precise_number(value.number().unwrap_or(f64::NAN)));
+            row.push(value_kind(value).to_owned());
+        }
+        row.push(self.evidence.clone());
+        row
+    }
+}
+
+/// Which bound the values of a column are.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum BoundDirection {
+    Lower,
+    Upper,
+    Neither,
+}
+
+/// Shown for unknown values.
+const UNKNOWN: &str = "–";
+
+/// Formats a value, with a sign if it is a bound and its column is not.
+fn format_prediction(value: &PredictedValue, side: BoundDirection, format: fn(f64) -> String) -> String {
+    match value {
+        PredictedValue::Exactly(value) => format(*value),
+        PredictedValue::AtLeast(value) if side == BoundDirection::Lower => format(*value),
+        PredictedValue::AtMost(value) if side == BoundDirection::Upper => format(*value),
+        PredictedValue::AtLeast(value) => format!("≥ {}", format(*value)),
+        PredictedValue::AtMost(value) => format!("≤ {}", format(*value)),
+        PredictedValue::Unknown(_) => UNKNOWN.to_owned(),
+    }
+}
+
+/// How a value is known, for machine-readable output.
+fn value_kind(value: &PredictedValue) -> &'static str {
+    match value {
+        PredictedValue::Exactly(_) => "exact",
+        PredictedValue::AtLeast(_) => "at least",
+        PredictedValue::AtMost(_) => "at most",
+        PredictedValue::Unknown(_) => "unknown",
+    }
+}
+
+/// Formats one duration, or a range in one unit: `3 s`, `150–300 ms`.
+fn format_range(min: Span, max: Span) -> String {
+    if min == max {
+        return format_seconds(min.seconds());
+    }
+    let ends = [min.seconds(), max.seconds()];
+    let ([min, max], unit) = format_seconds_in_one_unit(ends, ends[0] / 10.0);
+    if min == max {
+        return format!("{min} {unit}");
+    }
+    format!("{min}–{max} {unit}")
+}
+
+/// The predicted detection time, if theory knows its limits.
+pub(crate) fn predicted_detection(scenario: &Scenario) -> Option<String> {
+    let Prediction { detected_by, earliest, mean, latest, .. } = Prediction::of(scenario);
+    let earliest = format_seconds(earliest.number()?);
+    let limits = match latest.number() {
+        Some(latest) => format!("{earliest} to {}", format_seconds(latest)),
+        None => format!("at least {earliest}"),
+    };
+    let mean = match mean {
+        PredictedValue::Exactly(mean) => format!(", mean {}", format_seconds(mean)),
+        PredictedValue::AtLeast(mean) => format!(", mean at least {}", format_seconds(mean)),
+        PredictedValue::AtMost(mean) => format!(", mean at most {}", format_seconds(mean)),
+        PredictedValue::Unknown(_) => String::new(),
+    };
+    let observer = if detected_by == DetectedBy::First { " by the first observer" } else { "" };
+    Some(format!("{limits}{mean}{observer}"))
+}
+
+/// The table with a row for each scenario.
+pub(crate) fn predictions_report(all: &[SystemPrediction]) -> Report {
+    let columns = [
+        "scenario",
+        "#nodes",
+        "#heartbeat\ninterval",
+        "#timeout",
+        "#detection\nbest",
+        "#mean",
+        "#worst",
+        "#messages\nper s",
+    ];
+    let table = ReportTable::new(&columns, all.iter().map(SystemPrediction::cells).collect());
+    let data = DataTable::new(&COLUMNS, all.iter().map(SystemPrediction::row).collect());
+    Report {
+        data,
+        ..Report::of_blocks(vec![Block::Table(table), Block::Lines(LEGEND.to_owned()), by_evidence(all)])
+    }
+}
+
+/// The names of the systems, grouped by what their presets are based on.
+fn by_evidence(all: &[SystemPrediction]) -> Block {
+    let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for system in all {
+        groups.entry(&system.evidence).or_default().push(&system.name);
+    }
+    let mut lines = String::new();
+    for (evidence, names) in groups.iter().rev() {
+        push_wrapped(&mut lines, "", &format!("{evidence}: {}", names.join(" ")));
+    }
+    Block::Lines(lines)
+}
+
+const COLUMNS: [&str; 14] = [
+    "scenario",
+    "nodes",
+    "interval_s",
+    "silence_s_min",
+    "silence_s_max",
+    "detection_s_best",
+    "detection_s_best_known",
+    "detection_s_mean",
+    "detection_s_mean_known",
+    "detection_s_worst",
+    "detection_s_worst_known",
+    "messages_per_s",
+    "messages_per_s_known",
+    "evidence",
+];
+
+/// The explanation below the table of predictions.
+const LEGEND: &str = "\
+These values are predicted, not simulated, for the faults in each scenario.
+Best and worst are limits of the detection time. ≥ and ≤ mark bounds, – means unknown.
+With a leader, it ends when the first follower notices the crash. The election follows.
+hbsim explain NAME shows the formulas, hbsim run NAME simulates the system.
+";
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn bounds_are_marked_with_a_sign() {
+        for (value, side, text) in [
+            (PredictedValue::Exactly(2.5), BoundDirection::Lower, "2.5 s"),
+            (PredictedValue::AtLeast(2.5), BoundDirection::Lower, "2.5 s"),
+            (PredictedValue::AtLeast(2.5), BoundDirection::Neither, "≥ 2.5 s"),
+            (PredictedValue::AtMost(2.5), BoundDirection::Neither, "≤ 2.5 s"),
+            (PredictedValue::AtMost(2.5), BoundDirection::Upper, "2.5 s"),
+            (PredictedValue::AtLeast(2.5), BoundDirection::Upper, "≥ 2.5 s"),
+            (PredictedValue::Unknown("random".to_owned()), BoundDirection::Upper, "–"),
+        ] {
+            assert_eq!(format_prediction(&value, side, format_seconds), text, "{value:?}");
+        }
+    }
+
+    #[test]
+    fn ranges_use_one_unit() {
+        let ms = Span::from_millis;
+        for (min, max, text) in [
+            (ms(3000), ms(3000), "3 s"),
+            (ms(150), ms(300), "150–300 ms"),
+            (ms(8000), ms(48_000), "8–48 s"),
+            (ms(500), ms(2500), "0.5–2.5 s"),
+        ] {
+            assert_eq!(format_range(min, max), text);
+        }
+    }
+}

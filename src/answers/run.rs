@@ -1,0 +1,155 @@
+//! What the runs of one scenario say.
+
+mod answer;
+pub(super) mod chart_data;
+mod charts;
+mod clients;
+mod distribution;
+mod facts;
+pub(super) mod files;
+mod metrics;
+#[cfg(test)]
+mod tests;
+
+use super::conditions::{RateChange, before_and_after, conditions_notes};
+use super::long_term::at_once_sentence;
+use super::setup::{all_values, author_notes, cluster_text, few_runs_note};
+use super::{ChartData, Explanation, Summary, Timeline};
+use crate::answers::formats::chart::Chart;
+use crate::answers::formats::{Block, Report, Section};
+use crate::base::config::Assignment;
+use crate::base::statistics::Estimate;
+use crate::engine::outcome::run_outcome::Cause;
+use crate::model::metrics::{LongTermRate, Metric, RunRecord};
+use crate::model::scenario::Scenario;
+use answer::Question;
+
+/// The causes of wrong opinions in words, and the metrics that count them.
+pub(super) const WRONG_OPINION_CAUSES: [(&str, Metric); Cause::ALL.len()] = [
+    ("reports of others", Metric::WrongOpinionsRelay),
+    ("partitions", Metric::WrongOpinionsPartition),
+    ("paused nodes", Metric::WrongOpinionsPause),
+    ("paused observers", Metric::WrongOpinionsObserverPause),
+    ("overload", Metric::WrongOpinionsOverload),
+    ("packet loss", Metric::WrongOpinionsLoss),
+    ("slow starts", Metric::WrongOpinionsStartUp),
+    ("late heartbeats", Metric::WrongOpinionsLatency),
+];
+
+/// The results of all runs of a scenario.
+pub(crate) struct RunReport<'a> {
+    /// The values that the request has set.
+    pub assignments: &'a [Assignment],
+    /// Whether the request has changed what is simulated.
+    pub is_changed: bool,
+    /// The scenario.
+    pub scenario: &'a Scenario,
+    /// The estimates.
+    pub summary: &'a Summary,
+    /// The runs.
+    pub records: &'a [RunRecord],
+    /// Wrong opinions and messages over time.
+    pub chart_data: &'a ChartData,
+    /// What changed parameters do to the false positives.
+    pub rate_changes: &'a [RateChange],
+}
+
+impl RunReport<'_> {
+    /// Whether the timeline of a run is the chart that answers the question.
+    pub(crate) fn needs_timeline(&self) -> bool {
+        matches!(self.question(), Question::Leader | Question::Partition)
+    }
+
+    /// The report. Its details take time to calculate, so they are optional.
+    pub(crate) fn report(&self, timeline: Option<&Timeline<'_>>, with_details: bool) -> Report {
+        let (question, chart) = (self.question(), self.main_chart(timeline));
+        let details = if with_details { self.details(timeline, chart.as_ref()) } else { Vec::new() };
+        let mut overview = vec![Block::Facts(self.facts())];
+        overview.extend(self.long_term().and_then(at_once_sentence).map(Block::Paragraph));
+        overview.extend(conditions_notes(self.scenario));
+        if !self.scenario.changed_parameters().is_empty() {
+            overview.extend(before_and_after(self.scenario, self.rate_changes));
+            overview.push(Block::Code(self.scenario.lines_to_paste().join("\n")));
+        }
+        overview.extend(chart.map(Block::Chart));
+        overview.extend(few_runs_note(self.summary.replications));
+        Report {
+            title: self.scenario.name.clone(),
+            question: if self.is_about_clients() { "What do clients experience?" } else { question.text() }
+                .to_owned(),
+            answer: self.answer(question),
+            setup: cluster_text(self.scenario),
+            overview,
+            details,
+            footer: vec![format!("digest {}", self.summary.digest)],
+            ..Report::default()
+        }
+    }
+
+    fn main_chart(&self, timeline: Option<&Timeline<'_>>) -> Option<Chart> {
+        let chart = match self.question() {
+            Question::Leader => timeline.map(Timeline::leaders),
+            Question::Partition => timeline.map(Timeline::first_partition),
+            Question::Spread | Question::Undetected => self.detection_curves(),
+            Question::FalsePositives => {
+                self.wrong_opinions_over_time().or_else(|| self.wrong_opinion_durations())
+            }
+            Question::Detection => None,
+        };
+        chart.or_else(|| self.detection_histogram())
+    }
+
+    fn details(&self, timeline: Option<&Timeline<'_>>, main_chart: Option<&Chart>) -> Vec<Section> {
+        let charts = [
+            self.detection_histogram(),
+            self.detection_curves(),
+            self.wrong_opinions_over_time(),
+            self.wrong_opinion_durations(),
+            self.messages_over_time(),
+        ];
+        let is_new = |chart: &Chart| main_chart.is_none_or(|main| main.title != chart.title);
+        let theory = Explanation::with_runs(self.scenario, self.summary, self.records);
+        vec![
+            author_notes(self.scenario, self.is_changed),
+            Section::new("More charts", charts.into_iter().flatten().filter(is_new).map(Block::Chart)),
+            Section::new("One run", timeline.into_iter().flat_map(Timeline::blocks)),
+            Section::new("Metrics of all runs together", [Block::Table(self.metrics())]),
+            Section::new("Theory and simulation", theory.blocks()),
+            all_values(self.scenario),
+        ]
+    }
+
+    fn value(&self, metric: Metric) -> Option<f64> {
+        self.summary.estimates.value(metric)
+    }
+
+    fn total(&self, metric: Metric) -> f64 {
+        self.summary.estimates.total(metric)
+    }
+
+    /// False positives per node-day. If nodes stay marked down, a rate would only depend on the duration of the run.
+    fn false_positive_rate(&self) -> Option<Estimate> {
+        self.summary
+            .estimate(Metric::FalsePositivesPerNodeDay)
+            .filter(|_| self.total(Metric::StuckDown) == 0.0)
+    }
+
+    /// Whether only a sample of the nodes was followed.
+    fn is_sample(&self) -> bool {
+        self.scenario.topology_properties().follows_sample
+    }
+
+    /// The false positives according to fault sampling.
+    fn long_term(&self) -> Option<&LongTermRate> {
+        self.records.first()?.long_term.as_deref()
+    }
+
+    /// The sum over all runs.
+    fn sum_over_runs(&self, of_run: impl Fn(&RunRecord) -> f64) -> f64 {
+        self.records.iter().map(of_run).sum()
+    }
+
+    fn runs(&self) -> f64 {
+        self.records.len() as f64
+    }
+}

@@ -1,0 +1,300 @@
+//! The question that a scenario asks, and its answer in a few sentences.
+
+use super::{RunReport, WRONG_OPINION_CAUSES};
+use crate::analysis::theory::Prediction;
+use crate::answers::long_term::{caveats, rate_sentence};
+use crate::base::units::numbers::{counted, format_number, how_often, percent, short_duration, short_number};
+use crate::base::units::time::Time;
+use crate::engine::protocol::FaultEvent;
+use crate::engine::rng::RandomStreams;
+use crate::model::faults::{FaultConfig, plan_all};
+use crate::model::metrics::{Metric, RunRecord};
+
+/// What a scenario is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Question {
+    Leader,
+    Partition,
+    Undetected,
+    FalsePositives,
+    Spread,
+    Detection,
+}
+
+impl Question {
+    pub(super) fn text(self) -> &'static str {
+        match self {
+            Question::Leader => "Who leads, and when?",
+            Question::Partition => "Who is declared dead in a partition?",
+            Question::Undetected => "Is every crash detected?",
+            Question::FalsePositives => "How often is a living node declared dead?",
+            Question::Spread => "Who knows of a crash, and when?",
+            Question::Detection => "How soon is a crash detected?",
+        }
+    }
+}
+
+impl RunReport<'_> {
+    /// The question follows from the topology, the faults, and what went wrong most often.
+    pub(super) fn question(&self) -> Question {
+        let properties = self.scenario.topology_properties();
+        let false_positives = self.total(Metric::FalsePositives);
+        let only_partitions_matter =
+            false_positives == 0.0 || self.share_of_cause(Metric::WrongOpinionsPartition) > 0.5;
+        let spreads = properties.relays_heartbeats
+            || (properties.relays_opinions && self.scenario.cluster().globals == 0);
+        if properties.elects_leader {
+            Question::Leader
+        } else if self.has_only_partitions() && only_partitions_matter {
+            Question::Partition
+        } else if self.total(Metric::Undetected) > false_positives {
+            Question::Undetected
+        } else if 10.0 * false_positives >= self.total(Metric::Crashes) {
+            Question::FalsePositives
+        } else if spreads && self.spread_sentence().is_some() {
+            Question::Spread
+        } else {
+            Question::Detection
+        }
+    }
+
+    pub(super) fn answer(&self, question: Question) -> String {
+        // What short runs count says little about rare faults.
+        let is_counted = self.long_term().is_none()
+            || self.scenario.has_one_off_fault() && self.total(Metric::FalsePositives) > 0.0;
+        let (detection, false_positives) =
+            (self.detection_sentence(), is_counted.then(|| self.false_positive_sentence()));
+        let sentences = match question {
+            Question::Leader | Question::Partition if self.is_about_clients() => {
+                vec![detection, false_positives]
+            }
+            Question::Leader
+                if !self.has_only_partitions()
+                    && self.total(Metric::UnnecessaryElections) > 0.5 * self.total(Metric::Elections) =>
+            {
+                vec![self.elections_sentence(), self.two_leaders_sentence(), detection]
+            }
+            Question::Leader => vec![self.two_leaders_sentence(), detection, self.elections_sentence()],
+            Question::Partition => vec![Some(self.partition_sentence()), false_positives],
+            Question::FalsePositives => vec![false_positives, detection],
+            Question::Spread => vec![self.spread_sentence(), false_positives],
+            Question::Undetected | Question::Detection => vec![detection, false_positives],
+        };
+        let mut sentences: Vec<String> = sentences.into_iter().flatten().collect();
+        // A failure that is not detected explains what clients experience.
+        let is_cause = question == Question::Undetected;
+        let position = if self.is_about_clients() { usize::from(is_cause) } else { sentences.len() };
+        sentences.splice(position..position, self.client_sentences());
+        sentences.splice(..0, [self.restart_loop_sentence(), self.stuck_sentence()].into_iter().flatten());
+        if let Some(rate) = self.long_term() {
+            sentences.push(rate_sentence(self.scenario, rate));
+            sentences.extend(caveats(self.scenario));
+        }
+        sentences.join(" ")
+    }
+
+    fn stuck_sentence(&self) -> Option<String> {
+        let nodes = match self.total(Metric::StuckDown) / self.runs() {
+            0.0 => return None,
+            1.0 => "One living node stays".to_owned(),
+            nodes => format!("{} living nodes per run stay", short_number(nodes)),
+        };
+        Some(format!("{nodes} marked down most of the time."))
+    }
+
+    /// What sentences call the failures of this scenario.
+    fn failure_noun(&self) -> &'static str {
+        let mut failures = self.scenario.faults.iter().filter(|fault| fault.is_failure());
+        if failures.all(|fault| !fault.is_crash()) { "hung node" } else { "crash" }
+    }
+
+    fn detection_sentence(&self) -> Option<String> {
+        let (detected, undetected) = (self.total(Metric::Detected), self.total(Metric::Undetected));
+        let crash = self.failure_noun();
+        if detected == 0.0 {
+            return (undetected > 0.0)
+                .then(|| format!("No {crash} is detected (0 of {}).", format_number(undetected)));
+        }
+        let crashes = counted(detected + undetected, crash);
+        let longest = self.value(Metric::DetectedMax)?;
+        let (mean, max) = (short_duration(self.value(Metric::DetectedMean)?), short_duration(longest));
+        // The longest time that was seen is a limit only if theory confirms it. It has none for an election.
+        let limit = Prediction::of(self.scenario)
+            .latest
+            .number()
+            .filter(|_| !self.scenario.topology_properties().elects_leader);
+        let limit = limit.filter(|limit| (longest..=1.05 * longest).contains(limit));
+        Some(match (detected, undetected, limit) {
+            (1.0, 0.0, _) => format!("The only {crash} is detected after {mean}."),
+            (_, 0.0, _) if mean == max => format!("A {crash} is detected after {mean}."),
+            (_, 0.0, Some(limit)) => {
+                format!(
+                    "A {crash} is detected after {mean} on average, after {} at most.",
+                    short_duration(limit)
+                )
+            }
+            (_, 0.0, None) => {
+                format!("A {crash} is detected after {mean} on average; the slowest took {max}.")
+            }
+            _ => format!(
+                "{} of {crashes} {} never detected{}. The others are detected after {mean} on average.",
+                format_number(undetected),
+                if undetected == 1.0 { "is" } else { "are" },
+                if self.total(Metric::Missed) == undetected {
+                    ", because the node restarts first"
+                } else {
+                    ""
+                },
+            ),
+        })
+    }
+
+    /// When the first and the last node know of a crash, if these times differ.
+    fn spread_sentence(&self) -> Option<String> {
+        let [first, all] =
+            [Metric::DetectionFirstMean, Metric::DetectionAllMean].map(|metric| self.value(metric));
+        let (first, all) = (first?, all?);
+        let start = format!("The first node detects a crash after {} on average", short_duration(first));
+        (self.total(Metric::Undetected) == 0.0 && first < all).then(|| match all.is_finite() {
+            true => format!("{start}, the last one {} later.", short_duration(all - first)),
+            false => format!("{start}. Some crashes never become known to all nodes."),
+        })
+    }
+
+    fn false_positive_sentence(&self) -> String {
+        let count = self.total(Metric::FalsePositives);
+        if count == 0.0 {
+            return match self.scenario.conditions {
+                Some(_) => {
+                    format!("No false positives in {} {}.", self.node_days(), self.scenario.conditions_text())
+                }
+                None => "No false positives.".to_owned(),
+            };
+        }
+        let cause = match self.main_cause() {
+            Some((cause, 1.0)) => format!(", because of {cause}"),
+            Some((cause, _)) => format!(", mostly because of {cause}"),
+            None => ", for several reasons".to_owned(),
+        };
+        match (self.false_positive_rate(), count / self.runs()) {
+            // A few events say little about a rate.
+            (Some(_), _) if count < 10.0 => {
+                format!("{} occurred in {}{cause}.", counted(count, "false positive"), self.node_days())
+            }
+            (Some(rate), _) => {
+                format!("A false positive occurs {} per node{cause}.", how_often(rate.value))
+            }
+            (None, 1.0) => format!("A living node is declared dead once per run{cause}."),
+            (None, times) => {
+                format!("Living nodes are declared dead {} times per run{cause}.", short_number(times))
+            }
+        }
+    }
+
+    /// The cause of more than half of the wrong opinions, and its share.
+    fn main_cause(&self) -> Option<(&'static str, f64)> {
+        let mut shares =
+            WRONG_OPINION_CAUSES[1..].iter().map(|(cause, count)| (*cause, self.share_of_cause(*count)));
+        shares.find(|(_, share)| *share > 0.5)
+    }
+
+    /// The share of the wrong opinions that a metric counts. Reports of others only pass them on.
+    fn share_of_cause(&self, count: Metric) -> f64 {
+        self.total(count) / (self.total(Metric::WrongOpinions) - self.total(Metric::WrongOpinionsRelay))
+    }
+
+    fn partition_sentence(&self) -> String {
+        if self.total(Metric::WrongOpinions) == 0.0 {
+            return "No observer considers a node dead during a partition.".to_owned();
+        }
+        if self.total(Metric::FalsePositives) == 0.0 {
+            return "Individual observers consider living nodes dead, but the cluster does not act."
+                .to_owned();
+        }
+        // When a partition ends, two nodes can mark each other down for a moment even with a quorum.
+        let brief =
+            self.value(Metric::WrongOpinionMean).map_or(0.0, |mean| 0.1 * mean * self.planned_faults());
+        let is_split = self.total(Metric::SplitBrain) > brief;
+        match is_split {
+            true => format!(
+                "The two sides mark each other down for {}: a split brain.",
+                self.time_per_fault(Metric::SplitBrain)
+            ),
+            false => {
+                "One side of the partition marks the other down, with no lasting split brain.".to_owned()
+            }
+        }
+    }
+
+    fn two_leaders_sentence(&self) -> Option<String> {
+        match self.total(Metric::TwoLeaders) {
+            0.0 => self.has_only_partitions().then(|| "There are never two leaders.".to_owned()),
+            _ => Some(format!("Two nodes lead at once for {}.", self.time_per_fault(Metric::TwoLeaders))),
+        }
+    }
+
+    fn elections_sentence(&self) -> Option<String> {
+        let leaderless = match self.total(Metric::Leaderless) {
+            // An isolated leader still counts as a leader, although the others cannot reach it.
+            0.0 if self.has_only_partitions() => return None,
+            0.0 => "The cluster always has a leader.".to_owned(),
+            _ if self.is_leaderless_until_detection() => "Until then, the cluster has no leader.".to_owned(),
+            _ => format!("The cluster has no leader for {}.", self.time_per_fault(Metric::Leaderless)),
+        };
+        Some(match self.total(Metric::UnnecessaryElections) {
+            _ if self.has_only_partitions() => leaderless,
+            0.0 if self.long_term().is_some() => leaderless,
+            0.0 => format!("{leaderless} No election is unnecessary."),
+            count => format!(
+                "{} of the elections start although the leader is alive. {leaderless}",
+                percent(count / self.total(Metric::Elections))
+            ),
+        })
+    }
+
+    /// Whether the cluster has no leader only until a crash is detected, within the three digits that are shown.
+    fn is_leaderless_until_detection(&self) -> bool {
+        let per_crash = self.total(Metric::Leaderless) / self.total(Metric::Crashes);
+        let is_same = |detection: f64| (per_crash - detection).abs() <= 0.001 * per_crash;
+        self.only_crashes_matter() && self.value(Metric::DetectionMean).is_some_and(is_same)
+    }
+
+    fn only_crashes_matter(&self) -> bool {
+        self.total(Metric::Crashes) > 0.0 && self.total(Metric::WrongOpinions) == 0.0
+    }
+
+    /// A total time per partition or crash if nothing else can cause it, and otherwise as a share of all time.
+    pub(super) fn time_per_fault(&self, metric: Metric) -> String {
+        let (total, crashes) = (self.total(metric), self.total(Metric::Crashes));
+        if self.has_only_partitions()
+            && self.planned_faults() > 0.0
+            && !self.scenario.network.can_lose_messages()
+        {
+            format!("{} per partition", short_duration(total / self.planned_faults()))
+        } else if self.only_crashes_matter() {
+            format!("{} per crash", short_duration(total / crashes))
+        } else {
+            format!("{} of the time", percent(total / self.sum_over_runs(|run| run.counted_s)))
+        }
+    }
+
+    /// Whether there are faults, and all are partitions.
+    pub(super) fn has_only_partitions(&self) -> bool {
+        let faults = &self.scenario.faults;
+        !faults.is_empty() && faults.iter().map(FaultConfig::kind).all(|kind| kind == "partition")
+    }
+
+    /// The number of faults that begin after the warm-up, in all runs.
+    fn planned_faults(&self) -> f64 {
+        let scenario = self.scenario;
+        let counted = Time::ZERO + scenario.warmup..Time::ZERO + scenario.duration;
+        self.sum_over_runs(|run: &RunRecord| {
+            let streams = RandomStreams::new(scenario.seed, run.number.into());
+            let events = plan_all(&scenario.faults, &scenario.cluster(), counted.end, streams);
+            events
+                .iter()
+                .filter(|(at, event)| counted.contains(at) && matches!(event, FaultEvent::Begin { .. }))
+                .count() as f64
+        })
+    }
+}

@@ -1,0 +1,145 @@
+//! What clients and restarts add to the answer and to the main figures.
+
+use super::RunReport;
+use crate::answers::charts::with_margin;
+use crate::answers::clients::{FAILURE_CAUSES, main_cause_text, request_count};
+use crate::base::units::numbers::{counted, format_number, percent, short_duration, short_number};
+use crate::model::metrics::Metric;
+
+impl RunReport<'_> {
+    /// Whether the scenario is about the consequences of verdicts. A preset is about its timeouts first.
+    pub(super) fn is_about_clients(&self) -> bool {
+        self.scenario.clients.is_some() && self.scenario.parameters.is_empty()
+    }
+
+    /// The sentences about clients, the most important first.
+    pub(super) fn client_sentences(&self) -> Vec<String> {
+        if self.scenario.clients.is_none() {
+            return Vec::new();
+        }
+        let failed = self.is_about_clients().then(|| self.failed_sentence());
+        [self.writes_sentence(), self.failover_sentence(), failed].into_iter().flatten().collect()
+    }
+
+    pub(super) fn restart_loop_sentence(&self) -> Option<String> {
+        let (repeated, all) = (self.total(Metric::RepeatedRestarts), self.total(Metric::Restarts));
+        (2.0 * repeated > all).then(|| {
+            format!(
+                "A restart loop: {} of the restarts hit a node that is not back yet.",
+                percent(repeated / all)
+            )
+        })
+    }
+
+    fn writes_sentence(&self) -> Option<String> {
+        let per_run = |metric| request_count(self.total(metric) / self.runs());
+        if self.total(Metric::ConflictingWrites) > 0.0 {
+            let writes = per_run(Metric::ConflictingWrites);
+            Some(match self.scenario.clients?.async_replication {
+                true => format!(
+                    "An old leader accepts {writes} writes per run that are lost, because its successor lacks them."
+                ),
+                false => format!("An old leader accepts {writes} conflicting writes per run."),
+            })
+        } else if !self.is_about_clients() {
+            None
+        } else if self.total(Metric::RejectedWrites) > 0.0 {
+            let rejected = per_run(Metric::RejectedWrites);
+            Some(format!("No writes conflict: fencing tokens reject {rejected} late writes per run."))
+        } else {
+            let can_conflict =
+                self.scenario.clients?.need_leader() && self.total(Metric::FalsePositives) > 0.0;
+            let is_killed = self.total(Metric::UnnecessaryRestarts) > 0.0;
+            let reason = if is_killed { ": the old leader is stopped in time" } else { "" };
+            can_conflict.then(|| format!("No writes conflict{reason}."))
+        }
+    }
+
+    fn failover_sentence(&self) -> Option<String> {
+        let (finished, unfinished) = (self.total(Metric::Failovers), self.total(Metric::UnfinishedFailovers));
+        if finished == 0.0 {
+            return (unfinished > 0.0).then(|| "After a fault, requests fail until the run ends.".to_owned());
+        }
+        let requests = match self.scenario.clients?.local_share {
+            0.0 => "Requests",
+            1.0 => return None,
+            _ => "The requests of clients that are not local",
+        };
+        let start = match self.value(Metric::FailoverMean)? {
+            0.0 => "After a fault, retries go to another node at once".to_owned(),
+            mean => format!("{requests} succeed again {} after a fault on average", short_duration(mean)),
+        };
+        // A few faults are only too close to the end of the run.
+        Some(match unfinished > 0.1 * finished {
+            true => format!(
+                "{start}, but not after {} of the faults.",
+                percent(unfinished / (finished + unfinished))
+            ),
+            false => format!("{start}."),
+        })
+    }
+
+    fn failed_sentence(&self) -> String {
+        let (failed, cause) =
+            (self.total(Metric::FailedRequests), main_cause_text(|metric| self.total(metric)));
+        match self.value(Metric::FailedRequestsPerMonth) {
+            _ if failed == 0.0 => "No request fails.".to_owned(),
+            Some(per_month) => format!("{} requests fail per month{cause}.", request_count(per_month)),
+            None => format!("{} requests fail per run{cause}.", request_count(failed / self.runs())),
+        }
+    }
+
+    pub(super) fn failover_fact(&self) -> Option<String> {
+        let times = self.summary.estimate(Metric::FailoverMean).zip(self.value(Metric::FailoverMax));
+        let times = times.map(|(mean, max)| {
+            format!("mean {}, max {}", with_margin(mean, short_duration), short_duration(max))
+        });
+        let unfinished = Some(self.total(Metric::UnfinishedFailovers)).filter(|count| *count > 0.0);
+        let unfinished =
+            unfinished.map(|count| format!("{} lasted until the end of the run", counted(count, "fault")));
+        [times, unfinished].into_iter().flatten().reduce(|times, unfinished| format!("{times}; {unfinished}"))
+    }
+
+    pub(super) fn failed_requests_fact(&self) -> Option<String> {
+        let (rate, failed) = (self.scenario.clients?.rate, self.summary.estimate(Metric::FailedRequests)?);
+        let retried = match self.total(Metric::RetriedRequests) {
+            0.0 => String::new(),
+            retried => format!("; {} per run need a retry", request_count(retried / self.runs())),
+        };
+        if failed.value == 0.0 {
+            return Some(format!("none at {rate}{retried}"));
+        }
+        let (estimate, period) = match self.summary.estimate(Metric::FailedRequestsPerMonth) {
+            Some(per_month) => (per_month, "month"),
+            None => (failed.scaled(1.0 / self.runs()), "run"),
+        };
+        let shares = FAILURE_CAUSES.iter().map(|cause| (cause.name, self.total(cause.total) / failed.value));
+        let shares = shares.filter(|(_, share)| (0.005..0.995).contains(share));
+        let causes: String = shares.map(|(name, share)| format!("; {:.0} % {name}", 100.0 * share)).collect();
+        let availability = availability_text(self.value(Metric::Availability)?);
+        Some(format!(
+            "{} per {period} at {rate}, availability {availability}{causes}{retried}",
+            with_margin(estimate, request_count)
+        ))
+    }
+
+    pub(super) fn restarts_fact(&self) -> Option<String> {
+        let [all, unnecessary, downtime] =
+            [Metric::Restarts, Metric::UnnecessaryRestarts, Metric::RestartDowntime]
+                .map(|metric| self.total(metric) / self.runs());
+        (all > 0.0).then(|| {
+            let [all, unnecessary, downtime] = [all, unnecessary, downtime].map(short_number);
+            format!("{all} per run, {unnecessary} of working nodes; {downtime} node-seconds of downtime")
+        })
+    }
+}
+
+/// A share close to one, with two digits after its nines: `99.9954 %`.
+fn availability_text(share: f64) -> String {
+    let missing = 100.0 * (1.0 - share);
+    if missing >= 1.0 {
+        return format!("{} %", format_number((1000.0 * share).floor() / 10.0));
+    }
+    let decimals = (1.0 - libm::log10(missing).floor()).min(10.0) as usize;
+    format!("{:.decimals$} %", 100.0 * share)
+}

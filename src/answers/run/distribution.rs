@@ -1,0 +1,143 @@
+//! Converts samples to a histogram or a cumulative distribution.
+
+use crate::answers::charts::round_for_chart;
+use crate::answers::formats::chart::{BandPoint, StackedBar};
+use crate::base::statistics::{Interval, PooledSamples};
+
+/// The number of steps that can be distinguished in each direction of a chart.
+const RESOLUTION: f64 = 400.0;
+/// The number of quantiles from which the confidence band is made.
+const QUANTILE_COUNT: u32 = 60;
+
+/// The cumulative distribution of `sorted` values as a step curve. Steps that are too small to be seen are merged, so the
+/// curve has at most about 2 × [`RESOLUTION`] points.
+/// Each value comes with the number of times that it occurs. If some values are infinite, the curve ends below 1.
+pub(in crate::answers) fn cumulative_steps(sorted: &[(f64, u64)]) -> Vec<[f64; 2]> {
+    let total: u64 = sorted.iter().map(|(_, count)| count).sum();
+    let sorted = &sorted[..sorted.partition_point(|(value, _)| value.is_finite())];
+    let (Some((first, _)), Some((last, _))) = (sorted.first(), sorted.last()) else { return Vec::new() };
+    let width = (last - first) / RESOLUTION;
+    let mut points = vec![[round_for_chart(*first), 0.0]];
+    let mut count = 0;
+    let mut values = sorted.iter().peekable();
+    while let Some((value, times)) = values.next() {
+        count += times;
+        // Equal values become one step.
+        if values.peek().is_some_and(|(next, _)| next == value) {
+            continue;
+        }
+        let share = count as f64 / total as f64;
+        let [x, y] = points[points.len() - 1];
+        let is_seen = value - x >= width || share - y >= 1.0 / RESOLUTION;
+        if is_seen || values.peek().is_none() || points.len() == 1 {
+            points.push([round_for_chart(*value), round_for_chart(share)]);
+        }
+    }
+    points
+}
+
+/// The histogram of `sorted` values, which must not all be equal. More values get more bars.
+pub(in crate::answers) fn histogram(sorted: &[f64]) -> Vec<StackedBar> {
+    let (Some(min), Some(max)) = (sorted.first(), sorted.last()) else { return Vec::new() };
+    let count = (sorted.len().isqrt() / 2).clamp(7, 28);
+    let width = (max - min) / count as f64;
+    let edge = |number: usize| round_for_chart(min + width * number as f64);
+    let mut bars: Vec<StackedBar> = (0..count)
+        .map(|bar| StackedBar { from: edge(bar), until: edge(bar + 1), heights: vec![0.0] })
+        .collect();
+    for value in sorted {
+        bars[(((value - min) / width) as usize).min(count - 1)].heights[0] += 1.0;
+    }
+    bars
+}
+
+/// The 95 % confidence band of the distribution. It comes from the intervals of the quantiles, which
+/// account for differences between runs.
+pub(in crate::answers) fn confidence_band(pooled: &PooledSamples) -> Vec<BandPoint> {
+    let levels = (1..QUANTILE_COUNT).map(|number| f64::from(number) / f64::from(QUANTILE_COUNT));
+    let known: Vec<(f64, Interval)> =
+        levels.filter_map(|level| Some((level, pooled.quantile(level)?.interval?))).collect();
+    let mut points: Vec<f64> = known.iter().flat_map(|(_, ends)| [ends.low, ends.high]).collect();
+    points.retain(|position| position.is_finite());
+    // The curve ends at the first and the last value, and so does the band.
+    if let (Some(first), Some(last)) = (pooled.quantile(0.0), pooled.quantile(1.0)) {
+        points.iter_mut().for_each(|position| *position = position.clamp(first.value, last.value));
+    }
+    points.sort_unstable_by(f64::total_cmp);
+    points.dedup();
+    let at = |position: f64| {
+        let low = known.iter().rev().find(|(_, ends)| ends.high <= position).map_or(0.0, |(level, _)| *level);
+        // The band holds up to the next position, so an interval that ends here no longer limits it.
+        let high = known.iter().find(|(_, ends)| ends.low > position).map_or(1.0, |(level, _)| *level);
+        BandPoint { x: round_for_chart(position), low: round_for_chart(low), high: round_for_chart(high) }
+    };
+    points.into_iter().map(at).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn cumulative_steps(sorted: &[f64]) -> Vec<[f64; 2]> {
+        super::cumulative_steps(&sorted.iter().map(|value| (*value, 1)).collect::<Vec<_>>())
+    }
+
+    #[test]
+    fn a_histogram_counts_each_value_once() {
+        let heights: Vec<f64> = histogram(&[1.0, 1.5, 3.5, 8.0]).iter().map(|bar| bar.heights[0]).collect();
+        assert_eq!(heights, [2.0, 0.0, 1.0, 0.0, 0.0, 0.0, 1.0]);
+    }
+
+    #[test]
+    fn small_distributions_have_one_step_per_value() {
+        assert_eq!(cumulative_steps(&[]), Vec::<[f64; 2]>::new());
+        assert_eq!(cumulative_steps(&[2.0]), [[2.0, 0.0], [2.0, 1.0]]);
+        assert_eq!(cumulative_steps(&[2.0, f64::INFINITY]), [[2.0, 0.0], [2.0, 0.5]]);
+        assert_eq!(
+            cumulative_steps(&[1.0, 2.0, 2.0, 4.0]),
+            [[1.0, 0.0], [1.0, 0.25], [2.0, 0.75], [4.0, 1.0]],
+            "equal values are one step"
+        );
+    }
+
+    #[test]
+    fn large_distributions_are_thinned_accurately() {
+        // Many small values and few large ones, like detection times.
+        let values: Vec<f64> = (0..1_000_000).map(|n| f64::from(n) * f64::from(n) / 1e9).collect();
+        let points = cumulative_steps(&values);
+        assert!(points.len() < 1000, "{}", points.len());
+        let width = values[values.len() - 1] / RESOLUTION;
+        for (number, value) in values.iter().enumerate().step_by(997) {
+            let share = (number + 1) as f64 / values.len() as f64;
+            let position = points.partition_point(|[x, _]| x <= value);
+            let [x, y] = points[position - 1];
+            assert!(value - x <= 1.001 * width + 1e-3, "{value} is drawn at {x}");
+            assert!((share - y).abs() <= 1.01 / RESOLUTION, "{share} is drawn as {y}");
+        }
+        assert_eq!(points[points.len() - 1], [999.998, 1.0]);
+    }
+
+    #[test]
+    fn confidence_band_contains_the_distribution() {
+        let uniform = |count: u32| {
+            let run = |run: u32| (0..count).map(move |n| f64::from(n * 10 + run) / f64::from(count * 10));
+            PooledSamples::new((0..10).map(|number| run(number).collect()))
+        };
+        let widest = |band: &[BandPoint]| {
+            band.iter().map(|BandPoint { low, high, .. }| high - low).fold(0.0, f64::max)
+        };
+        let (few, many) = (confidence_band(&uniform(10)), confidence_band(&uniform(1000)));
+        assert!(widest(&many) < widest(&few) / 3.0, "{} {}", widest(&many), widest(&few));
+        // The band must contain the shares just below and just above each value.
+        for (count, band) in [(10, few), (1000, many)] {
+            let values: Vec<f64> =
+                (0..count * 10).map(|number| f64::from(number) / f64::from(count * 10)).collect();
+            for (number, value) in values.iter().enumerate() {
+                let BandPoint { low, high, .. } =
+                    band[band.partition_point(|point| point.x <= *value).max(1) - 1];
+                let share = (number + 1) as f64 / values.len() as f64;
+                assert!(low <= share && share <= high, "{count}: {low} {share} {high} at {value}");
+            }
+        }
+    }
+}

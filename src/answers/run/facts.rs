@@ -1,0 +1,237 @@
+//! The main figures of a scenario: how fast, how often wrong, at what cost.
+
+use super::RunReport;
+use crate::analysis::theory::{PredictedValue, Prediction};
+use crate::answers::charts::{format_estimate, upper_bound, with_margin};
+use crate::answers::long_term::rate_fact;
+use crate::answers::setup::conditions_text;
+use crate::base::units::numbers::{
+    byte_rate, counted, format_number, how_often, how_often_at_most, percent, short_duration, short_number,
+};
+use crate::engine::outcome::FLAP_WITHIN;
+use crate::model::metrics::Metric;
+
+impl RunReport<'_> {
+    /// The figures that apply to this scenario, with their names.
+    pub(super) fn facts(&self) -> Vec<(String, String)> {
+        let if_any = |metric: Metric, text: &dyn Fn(f64) -> String| {
+            Some(self.total(metric)).filter(|value| *value > 0.0).map(text)
+        };
+        let per_run = |total: f64| short_number(total / self.runs());
+        let scenario = self.scenario;
+        let duration = short_duration(scenario.duration.seconds());
+        let reason = if self.total(Metric::FalsePositives) == 0.0 && self.total(Metric::Crashes) > 0.0 {
+            ", until restarted nodes are marked up"
+        } else {
+            ""
+        };
+        let facts = [
+            ("detection time", Some(self.detection_fact())),
+            ("undetected", if_any(Metric::Undetected, &|count| self.undetected_fact(count))),
+            ("failover time", self.failover_fact()),
+            ("failed requests", self.failed_requests_fact()),
+            ("restarts", self.restarts_fact()),
+            ("false positives", Some(self.long_term().map_or_else(|| self.false_positive_fact(), rate_fact))),
+            (
+                "in these runs",
+                self.long_term().map(|_| {
+                    format!(
+                        "{} in {}",
+                        counted(self.total(Metric::FalsePositives), "false positive"),
+                        self.node_days()
+                    )
+                }),
+            ),
+            ("calculated", self.calculated_fact()),
+            (
+                "false downtime",
+                if_any(Metric::FalseDowntime, &|total| {
+                    format!("{} node-seconds per run{reason}", per_run(total))
+                }),
+            ),
+            (
+                "split brain",
+                if_any(Metric::SplitBrain, &|_| {
+                    format!(
+                        "{}{}",
+                        if self.is_sample() { "at least " } else { "" },
+                        self.time_per_fault(Metric::SplitBrain)
+                    )
+                })
+                .filter(|_| !scenario.topology_properties().elects_leader),
+            ),
+            ("elections", if_any(Metric::Elections, &|total| format!("{} per run", per_run(total)))),
+            (
+                "unmonitored",
+                if_any(Metric::Unmonitored, &|total| {
+                    format!("{} node-seconds per run without an observer", per_run(total))
+                }),
+            ),
+            ("flaps", self.flaps_fact()),
+            (
+                "overload",
+                if_any(Metric::MessagesDropped, &|total| {
+                    format!(
+                        "full queues drop {} of the messages",
+                        percent(total / self.total(Metric::MessagesSent))
+                    )
+                }),
+            ),
+            ("cost", self.cost_fact()),
+            (
+                "simulated",
+                Some(format!("{} of {duration} {}", counted(self.runs(), "run"), conditions_text(scenario))),
+            ),
+            ("followed", self.followed_fact()),
+            ("changed", self.changes()),
+        ];
+        facts.into_iter().filter_map(|(name, text)| Some((name.to_owned(), text?))).collect()
+    }
+
+    fn detection_fact(&self) -> String {
+        let Some(mean) = self.summary.estimate(Metric::DetectionMean) else {
+            return "no crash to detect".to_owned();
+        };
+        let mut parts = Vec::new();
+        if mean.value.is_finite() {
+            parts.push(format!("mean {}", with_margin(mean, short_duration)));
+        }
+        for (quantile, metric) in
+            [("p50", Metric::DetectionP50), ("p99", Metric::DetectionP99), ("max", Metric::DetectionMax)]
+        {
+            parts.extend(self.value(metric).map(|time| format!("{quantile} {}", short_duration(time))));
+        }
+        match self.total(Metric::AlreadyDead) {
+            0.0 => parts.join(", "),
+            count => format!(
+                "{}; the node was already marked down in {}",
+                parts.join(", "),
+                counted(count, "crash")
+            ),
+        }
+    }
+
+    fn undetected_fact(&self, undetected: f64) -> String {
+        let missed = self.total(Metric::Missed);
+        let reasons = [
+            (missed, "ended with a restart before detection"),
+            (undetected - missed, "lasted until the end of the run"),
+        ];
+        let reasons = reasons.into_iter().filter(|(count, _)| *count > 0.0);
+        reasons
+            .map(|(count, reason)| format!("{} {reason}", counted(count, "crash")))
+            .collect::<Vec<_>>()
+            .join(", ")
+    }
+
+    fn false_positive_fact(&self) -> String {
+        let count = self.total(Metric::FalsePositives);
+        let Some(rate) = self.false_positive_rate() else {
+            let runs = counted(self.runs(), "run");
+            return match self.summary.estimate(Metric::FalsePositivesPerRun).filter(|_| count > 0.0) {
+                Some(per_run)
+                    if !self.is_sample()
+                        && self
+                            .records
+                            .iter()
+                            .all(|run| run.outcome.false_positives as f64 == per_run.value) =>
+                {
+                    format!("{} in every run", format_number(per_run.value))
+                }
+                Some(per_run) => format!(
+                    "{} in {runs}: {} per run",
+                    format_number(count),
+                    format_estimate(per_run, short_number)
+                ),
+                None => format!("none in {runs}"),
+            };
+        };
+        let watched = self.node_days();
+        if count == 0.0 {
+            return format!("none in {watched}: {} per node", how_often_at_most(upper_bound(rate)));
+        }
+        let per_node = format!(
+            "{} in {watched}: {} per node-day",
+            format_number(count),
+            format_estimate(rate, short_number)
+        );
+        // Where many occur at once, a rate for the cluster would suggest that they are evenly spread.
+        if self.has_only_partitions() || self.wrong_opinions_over_time().is_some() {
+            return per_node;
+        }
+        format!(
+            "{per_node}; in the whole cluster {}",
+            how_often(count / self.sum_over_runs(|run| run.counted_s) * 86_400.0)
+        )
+    }
+
+    /// The time in which false positives could occur.
+    pub(super) fn node_days(&self) -> String {
+        format!("{} node-days", short_number(self.sum_over_runs(|run| run.watched_node_s()) / 86_400.0))
+    }
+
+    /// The rate that theory gives, where the simulation is too short to show it.
+    fn calculated_fact(&self) -> Option<String> {
+        let is_useful =
+            self.scenario.topology_model().has_single_observer && self.total(Metric::FalsePositives) < 10.0;
+        let rate = self.summary.calculated.filter(|rate| is_useful && *rate > 0.0)?;
+        let how_often =
+            if rate < 1e-9 { "less than once in a million years".to_owned() } else { how_often(rate) };
+        Some(format!("a false positive {how_often} per node"))
+    }
+
+    /// How many nodes stood for all, if the tables only had a sample.
+    fn followed_fact(&self) -> Option<String> {
+        let nodes = self.summary.estimate(Metric::FollowedNodes)?.value.round();
+        Some(format!(
+            "{nodes} of {} nodes per run: all that crash, and a sample for the false positives; \
+             --set topology.follow=all follows all",
+            self.scenario.cluster().members
+        ))
+    }
+
+    /// The flaps, if they are due to crashes. Otherwise they only repeat the false positives.
+    fn flaps_fact(&self) -> Option<String> {
+        let (flaps, within) = (self.total(Metric::Flaps), short_duration(FLAP_WITHIN.seconds()));
+        (flaps > self.total(Metric::WrongOpinions) && self.total(Metric::Elections) == 0.0).then(|| {
+            format!(
+                "{} per run: an observer marks a node down again within {within}",
+                short_number(flaps / self.runs())
+            )
+        })
+    }
+
+    fn cost_fact(&self) -> Option<String> {
+        let messages = self.value(Metric::MessagesPerSecond)?;
+        let all_up = match Prediction::of(self.scenario).messages_per_s {
+            PredictedValue::Exactly(all_up)
+                if all_up > 1.05 * messages && self.total(Metric::Crashes) > 0.0 =>
+            {
+                format!(" ({} while all nodes are up)", short_number(all_up))
+            }
+            _ => String::new(),
+        };
+        let busiest = self.sum_over_runs(|run| run.traffic.busiest_node_messages as f64)
+            / self.sum_over_runs(|run| run.counted_s);
+        let busiest = match self.scenario.cluster().monitors {
+            1 => "all through one monitor".to_owned(),
+            _ => format!("busiest node {} messages/s", short_number(busiest)),
+        };
+        Some(format!(
+            "{} messages/s{all_up}, {}, {busiest}",
+            short_number(messages),
+            byte_rate(self.value(Metric::BytesPerSecond)?)
+        ))
+    }
+
+    fn changes(&self) -> Option<String> {
+        let is_shown_elsewhere = |key: &str| {
+            key == "replications" || self.scenario.parameters.iter().any(|parameter| parameter.name == key)
+        };
+        let mut changes = self.scenario.changed_parameters();
+        changes.extend(
+            self.assignments.iter().filter(|set| !is_shown_elsewhere(&set.key)).map(ToString::to_string),
+        );
+        (!changes.is_empty()).then(|| changes.join(", "))
+    }
+}

@@ -1,0 +1,109 @@
+//! The table of metrics: name, estimate and 95 % interval.
+
+use super::{RunReport, WRONG_OPINION_CAUSES};
+use crate::answers::charts::interval_text;
+use crate::answers::clients::FAILURE_CAUSES;
+use crate::answers::formats::ReportTable;
+use crate::base::units::numbers::{format_number, format_seconds};
+use crate::model::metrics::Metric;
+
+/// The labels and the metrics. Indented rows are details, which are left out if they are zero or repeat the row that they
+/// belong to.
+const ROWS: [(&str, Metric); 45] = [
+    ("crashes", Metric::Crashes),
+    ("  detected", Metric::Detected),
+    ("  ended before detection", Metric::Missed),
+    ("  not detected by the end", Metric::Pending),
+    ("detection time, mean", Metric::DetectionMean),
+    ("  of detected crashes", Metric::DetectedMean),
+    ("  by the first observer", Metric::DetectionFirstMean),
+    ("  by the majority", Metric::DetectionMajorityMean),
+    ("  by all observers", Metric::DetectionAllMean),
+    ("detection time, p50", Metric::DetectionP50),
+    ("detection time, p99", Metric::DetectionP99),
+    ("detection time, max", Metric::DetectionMax),
+    ("undetected downtime", Metric::UndetectedDowntime),
+    ("unmonitored node time", Metric::Unmonitored),
+    ("false positives", Metric::FalsePositives),
+    ("false positives per node and day", Metric::FalsePositivesPerNodeDay),
+    ("false downtime", Metric::FalseDowntime),
+    ("wrong opinions", Metric::WrongOpinions),
+    ("  mean duration", Metric::WrongOpinionMean),
+    ("flaps", Metric::Flaps),
+    ("split brain", Metric::SplitBrain),
+    ("time without a leader", Metric::Leaderless),
+    ("time with several leaders", Metric::TwoLeaders),
+    ("elections", Metric::Elections),
+    ("unnecessary elections", Metric::UnnecessaryElections),
+    ("restarts", Metric::Restarts),
+    ("  of working nodes", Metric::UnnecessaryRestarts),
+    ("  before the node was back", Metric::RepeatedRestarts),
+    ("downtime by restarts", Metric::RestartDowntime),
+    ("failovers", Metric::Failovers),
+    ("failover time, mean", Metric::FailoverMean),
+    ("failover time, max", Metric::FailoverMax),
+    ("failed requests", Metric::FailedRequests),
+    ("failed requests per month", Metric::FailedRequestsPerMonth),
+    ("requests that needed a retry", Metric::RetriedRequests),
+    ("conflicting writes", Metric::ConflictingWrites),
+    ("writes that fencing tokens rejected", Metric::RejectedWrites),
+    ("messages per second", Metric::MessagesPerSecond),
+    ("  busiest node, busiest second", Metric::MessagesPeakPerSecond),
+    ("bytes per second", Metric::BytesPerSecond),
+    ("load of busiest / average node", Metric::LoadImbalance),
+    ("messages blocked by a partition", Metric::MessagesBlocked),
+    ("messages dropped by full queues", Metric::MessagesDropped),
+    ("queue wait, mean", Metric::QueueWaitMean),
+    ("queue wait, max", Metric::QueueWaitMax),
+];
+
+impl RunReport<'_> {
+    /// The metrics that apply to this scenario.
+    pub(super) fn metrics(&self) -> ReportTable {
+        let (mut rows, mut above) = (Vec::new(), None);
+        for (label, metric) in ROWS {
+            let value = self.value(metric);
+            if !label.starts_with(' ') {
+                above = value;
+            } else if value == Some(0.0) || value == above {
+                continue;
+            }
+            rows.extend(self.row(label, metric));
+            match metric {
+                Metric::WrongOpinions => rows.extend(self.causes(&WRONG_OPINION_CAUSES)),
+                Metric::FailedRequests => {
+                    rows.extend(self.causes(&FAILURE_CAUSES.map(|cause| (cause.name, cause.total))))
+                }
+                Metric::MessagesPerSecond => rows.extend(self.message_kinds()),
+                _ => (),
+            }
+        }
+        ReportTable::new(&["", "#estimate", "95 % interval"], rows)
+    }
+
+    fn row(&self, label: &str, metric: Metric) -> Option<Vec<String>> {
+        let estimate = self.summary.estimate(metric)?;
+        let format = if metric.is_duration() { format_seconds } else { format_number };
+        let value = if estimate.value.is_finite() { format(estimate.value) } else { "never".to_owned() };
+        Some(vec![label.to_owned(), value, interval_text(estimate, format)])
+    }
+
+    fn causes(&self, causes: &[(&str, Metric)]) -> Vec<Vec<String>> {
+        let causes = causes.iter().filter(|(_, metric)| self.total(*metric) > 0.0);
+        causes.filter_map(|(cause, metric)| self.row(&format!("  because of {cause}"), *metric)).collect()
+    }
+
+    /// The messages per second of each kind, if there are several.
+    fn message_kinds(&self) -> Vec<Vec<String>> {
+        let row = |(kind, name): (usize, &&str)| {
+            let rate = self.sum_over_runs(|run| run.traffic.sent[kind] as f64)
+                / self.sum_over_runs(|run| run.counted_s);
+            (rate > 0.0).then(|| {
+                vec![format!("  of kind {}", name.replace('_', " ")), format_number(rate), String::new()]
+            })
+        };
+        let rows: Vec<_> =
+            self.scenario.topology.message_kinds().iter().enumerate().filter_map(row).collect();
+        if rows.len() > 1 { rows } else { Vec::new() }
+    }
+}

@@ -1,0 +1,117 @@
+//! What the report of a run says about scenarios whose results are known.
+
+use crate::answers::formats::chart::{Drawing, NodeCondition};
+use crate::answers::formats::{Block, WIDTH};
+use crate::answers::tests::{SMALL, main_chart, run_report, words};
+use crate::model::scenario::built_in;
+
+fn shipped(name: &str) -> &'static str {
+    built_in::find(name).expect("a built-in scenario").text
+}
+
+#[test]
+fn the_question_decides_the_answer() {
+    let monitor_crash = "faults=[{kind='crash',nodes='n0',at='10s'},{kind='crash',nodes='m0',at='30s'},{kind='crash',nodes='n1',at='40s'}]";
+    let overload = ["topology.capacity={per_message='100ms',queue=2}", "topology.phase=aligned", "faults=[]"];
+    for (scenario, changes, start) in [
+        (SMALL, &[][..], "A crash is detected after "),
+        (SMALL, &["faults=[]"], "No false positives."),
+        (SMALL, &["network.loss=0.2"], "A false positive occurs "),
+        (SMALL, &[monitor_crash], "3 of 6 crashes are never detected. The others "),
+        (SMALL, &overload, "10 living nodes per run stay marked down"),
+        (SMALL, &["topology.kind=gossip", "detector.timeout=9s"], "The first node detects a crash after "),
+        (shipped("split-brain"), &[], "The two sides mark each other down for 5"),
+        (shipped("split-brain"), &["topology.quorum=3"], "One side of the partition marks the other down"),
+        (
+            shipped("split-brain"),
+            &["topology.quorum=4"],
+            "Individual observers consider living nodes dead, but",
+        ),
+        (shipped("split-brain"), &["detector.timeout=2m"], "No observer considers a node dead"),
+        (shipped("isolated-leader"), &["duration=1m"], "Two nodes lead at once for 9."),
+        (
+            shipped("isolated-leader"),
+            &["duration=1m", "topology.check_quorum=true"],
+            "There are never two leaders.",
+        ),
+    ] {
+        let report = run_report(scenario, changes);
+        assert!(report.answer.starts_with(start), "{changes:?}: {}", report.answer);
+        assert!(matches!(&report.overview[0], Block::Facts(facts) if facts.len() <= 12));
+        let text = report.to_text(true);
+        assert!(text.lines().all(|line| line.chars().count() <= WIDTH), "{text}");
+        assert!(!text.contains("NaN"), "{text}");
+    }
+}
+
+#[test]
+fn sentences_say_only_what_the_numbers_show() {
+    let long_tail = "network.latency={kind='exponential',mean='10ms'}";
+    for (scenario, changes, present, absent) in [
+        (SMALL, &[][..], "node-days: less than ", "false downtime"),
+        (SMALL, &[], "B/s, all through one monitor", "busiest"),
+        (
+            SMALL,
+            &["topology.capacity={per_message='100ms',queue=2}", "topology.phase=aligned", "faults=[]"],
+            "times per run",
+            "a day",
+        ),
+        (
+            SMALL,
+            &["detector={kind='misses',count_by='ticks'}"],
+            "3 watchdog ticks without a heartbeat",
+            "missed",
+        ),
+        (shipped("isolated-leader"), &["duration=1m"], "Two nodes lead", "always has a leader"),
+        (shipped("isolated-leader"), &["duration=1m"], "false positives", "in the whole cluster"),
+        (SMALL, &[long_tail], "the slowest took", "at most"),
+        (SMALL, &["network.loss=0.2"], "per node, because of packet loss.", "No false"),
+        (SMALL, &["faults.0.for=2s"], "max never", "were detected after"),
+        (
+            SMALL,
+            &["topology.monitors=2", "topology.redundancy=standby"],
+            "to the active one of 2 monitors",
+            "to 2 monitors",
+        ),
+        (SMALL, &["topology.kind=peers", "topology.direction=pull"], "12 nodes are probed every 1 s", "send"),
+        (SMALL, &["detector.check={every='5s'}"], "of silence (checked every 5 s)", "silence."),
+        (SMALL, &["faults.0.for=20s"], "until restarted nodes are marked up", "A false positive occurs"),
+        (shipped("leader"), &["duration=3m"], "Until then, the cluster has no leader.", "per crash"),
+        (
+            SMALL,
+            &["detector={kind='misses',margin='9s'}"],
+            "3 missed heartbeats and a further 9 s.",
+            "heartbeats.",
+        ),
+        (SMALL, &["network.loss=0.03"], " occurred in 0.04", "A false positive occurs"),
+        (shipped("kubernetes-readiness"), &[], "node-days on a quiet network.", "No false positives."),
+        (SMALL, &["detector.timeout=7s"], "declared dead after 7 s of silence", "2.5 s"),
+        (shipped("split-brain"), &[], "5 times per run", "day"),
+        (
+            shipped("split-brain"),
+            &["topology.quorum=3"],
+            "n0, n1 and n2 declare n3 and n4 dead",
+            "n4 declare",
+        ),
+    ] {
+        let text = words(&run_report(scenario, changes).to_text(false));
+        assert!(text.contains(present) && !text.contains(absent), "{changes:?}: {text}");
+    }
+}
+
+#[test]
+fn the_chart_of_an_isolated_leader_shows_two_leaders_and_one_partitioned_node() {
+    let report = run_report(shipped("isolated-leader"), &["duration=1m"]);
+    let Some(Drawing::Lanes { lanes, .. }) = main_chart(&report) else { panic!("no lanes") };
+    let after_5_s =
+        lanes.iter().flat_map(|lane| &lane.states).filter(|state| state.from < 5.0 && state.until > 5.0);
+    let count = |condition| after_5_s.clone().filter(|state| state.condition == condition).count();
+    assert_eq!([NodeCondition::Leader, NodeCondition::Partitioned].map(count), [2, 1]);
+}
+
+#[test]
+fn equal_detection_times_have_no_chart() {
+    let report = run_report(SMALL, &["topology.phase=aligned", "faults.0.at=30.5s"]);
+    assert_eq!(report.answer, "A crash is detected after 2.02 s. No false positives.");
+    assert!(main_chart(&report).is_none());
+}

@@ -1,0 +1,184 @@
+//! Describes what was simulated. The texts follow from the values of the scenario, so they stay true after `--set`.
+
+use crate::answers::formats::{Block, Remark, Section};
+use crate::base::units::numbers::{counted, format_number, format_seconds, short_duration};
+use crate::base::units::range::MinMax;
+use crate::base::units::time::Span;
+use crate::engine::monitoring::CheckSchedule;
+use crate::model::detectors::DetectorKind;
+use crate::model::scenario::Scenario;
+use crate::model::topologies::DetectionModel;
+
+/// Who sends what to whom, and when a node is declared dead.
+pub(super) fn cluster_text(scenario: &Scenario) -> String {
+    let cluster = scenario.cluster();
+    let nodes = counted(cluster.members.into(), "node");
+    let every = format!("every {}", span_text(scenario.heartbeat_timing().interval));
+    let model = scenario.topology_model();
+    let monitors = match cluster.monitors {
+        1 => "one monitor".to_owned(),
+        monitors if model.has_single_observer => format!("the active one of {monitors} monitors"),
+        monitors => format!("{monitors} monitors"),
+    };
+    let (send, are) = if cluster.members == 1 { ("sends", "is") } else { ("send", "are") };
+    let heartbeats = format!("{nodes} {send} a heartbeat {every}");
+    let traffic = match (scenario.topology.kind(), model.detection) {
+        ("centralized", _) => format!("{heartbeats} to {monitors}"),
+        ("pull", _) => format!("{nodes} {are} probed {every} by {monitors}"),
+        ("hierarchical", _) => format!("{heartbeats} to the coordinator of their region"),
+        ("gossip", _) => format!("{nodes} gossip {every}"),
+        ("swim", _) => format!("{nodes} each probe another node {every}"),
+        ("lease", _) => format!("One of {nodes} holds a lease, and renews it {every}"),
+        ("leader", _) => format!("The leader of {nodes} sends a heartbeat {every}"),
+        (_, DetectionModel::Observers { observers, .. }) if scenario.topology_properties().polls_subjects => {
+            format!("{nodes} {are} probed {every} by {} each", counted(observers.into(), "observer"))
+        }
+        (_, DetectionModel::Observers { observers, .. }) => {
+            format!("{heartbeats} to {} each", counted(observers.into(), "observer"))
+        }
+        _ => heartbeats,
+    };
+    let channels = match scenario.network.channels.len() {
+        0 | 1 => String::new(),
+        count => format!(", over {count} channels"),
+    };
+    format!("{traffic}{channels}. {}.{}", rule_text(scenario), evidence_text(scenario))
+}
+
+/// What a preset is based on, as a further sentence.
+pub(super) fn evidence_text(scenario: &Scenario) -> String {
+    match scenario.evidence.as_str() {
+        "" => String::new(),
+        evidence => format!(" The preset is {evidence}."),
+    }
+}
+
+fn rule_text(scenario: &Scenario) -> String {
+    let range = |min: Span, max: Span| range_text([min, max].map(|end| short_duration(end.seconds())));
+    let agreement = match scenario.topology_model().detection {
+        DetectionModel::ElectionTimeout { min, max, .. } => {
+            return format!("A follower starts an election after {} of silence", range(min, max));
+        }
+        DetectionModel::Probes { suspicion_timeout: MinMax { min, max }, .. } => {
+            return format!("A suspected node is declared dead after {}", range(min, max));
+        }
+        DetectionModel::Observers { quorum: quorum @ 2.., .. } => format!(" if {quorum} observers agree"),
+        _ => String::new(),
+    };
+    let mut when = match &scenario.detector.kind {
+        _ if scenario.detector.is_disabled() => "by the protocol".to_owned(),
+        DetectorKind::Timeout(detector) => format!("after {} of silence", span_text(detector.timeout)),
+        DetectorKind::Misses(detector) => match scenario.topology_model().probe_timeout {
+            Some(timeout) => format!(
+                "after {} without an answer in {}",
+                counted(detector.misses.into(), "probe"),
+                span_text(timeout)
+            ),
+            None if detector.counts_ticks() => {
+                format!("after {} without a heartbeat", counted(detector.misses.into(), "watchdog tick"))
+            }
+            None => format!("after {}", counted(detector.misses.into(), "missed heartbeat")),
+        },
+        DetectorKind::Phi(detector) => format!("at a phi of {}", format_number(detector.threshold)),
+        other => format!("by the detector \"{}\"", other.kind()),
+    };
+    if let DetectorKind::Misses(detector) = &scenario.detector.kind
+        && detector.margin > Span::ZERO
+    {
+        when += &format!(" and a further {}", span_text(detector.margin));
+    }
+    let network = scenario.network.to_network();
+    if let channels @ 2.. = u32::from(network.channel_count()) {
+        when += &format!(" on {} of {channels} channels", channels + 1 - network.required_channels);
+    }
+    if let CheckSchedule::Scan { interval, .. } | CheckSchedule::Grid(interval) = scenario.detector.check {
+        when += &format!(" (checked every {})", span_text(interval));
+    }
+    match scenario.verdict.policy.map(|policy| policy.confirm_after).filter(|delay| *delay > Span::ZERO) {
+        Some(delay) => {
+            format!("A node is suspected {when}, and declared dead {} later{agreement}", span_text(delay))
+        }
+        None if scenario.topology.kind() == "lease" => format!("The lease expires {when}"),
+        None => format!("A node is declared dead {when}{agreement}"),
+    }
+}
+
+fn span_text(span: Span) -> String {
+    format_seconds(span.seconds())
+}
+
+/// The network and the faults: `in a cloud zone`, `with packet loss and pauses`.
+pub(super) fn conditions_text(scenario: &Scenario) -> String {
+    let mut parts = Vec::new();
+    if scenario.conditions.is_none() && scenario.network.can_lose_messages() {
+        parts.push("packet loss");
+    }
+    for fault in scenario.own_faults() {
+        let name = match fault.kind() {
+            "crash" => "crashes",
+            "hang" => "hung nodes",
+            "pause" => "pauses",
+            "partition" => "partitions",
+            "slow" => "slow nodes",
+            "degrade" => "degraded links",
+            "clock" => "clock drift",
+            _ => "other faults",
+        };
+        if !parts.contains(&name) {
+            parts.push(name);
+        }
+    }
+    match (&scenario.conditions, parts.is_empty()) {
+        (Some(_), true) => scenario.conditions_text(),
+        (Some(_), false) => format!("{}, with {}", scenario.conditions_text(), list_text(&parts)),
+        (None, true) => "without packet loss or faults".to_owned(),
+        (None, false) if scenario.network.can_lose_messages() => format!("with {}", list_text(&parts)),
+        (None, false) => format!("with {}, without packet loss", list_text(&parts)),
+    }
+}
+
+/// `a`, `a and b`, `a, b and c`.
+pub(super) fn list_text(items: &[impl AsRef<str>]) -> String {
+    let items: Vec<&str> = items.iter().map(AsRef::as_ref).collect();
+    match items.split_last() {
+        Some((last, others @ [_, ..])) => format!("{} and {last}", others.join(", ")),
+        _ => items.concat(),
+    }
+}
+
+/// `a to b`, or `a` if both are the same.
+pub(super) fn range_text([low, high]: [String; 2]) -> String {
+    if low == high { low } else { format!("{low} to {high}") }
+}
+
+/// What the author of the scenario says about it. After a change it may be wrong, and is left out.
+pub(super) fn author_notes(scenario: &Scenario, is_changed: bool) -> Section {
+    let notes = [("", &scenario.about), ("Notice: ", &scenario.notice), ("Try: ", &scenario.suggestion)];
+    let notes = notes.into_iter().filter(|(_, text)| !text.is_empty() && !is_changed);
+    Section::new("About this scenario", notes.map(|(start, text)| Block::Paragraph(format!("{start}{text}"))))
+}
+
+/// With fewer runs, intervals are unreliable.
+const ENOUGH_RUNS: u32 = 10;
+
+/// A warning for readers of CSV and JSON if there are too few runs.
+pub(crate) fn few_runs_remark(runs: u32) -> Option<Remark> {
+    (runs < ENOUGH_RUNS)
+        .then(|| Remark::for_data("warning: 95 % intervals are unreliable with fewer than 10 runs"))
+}
+
+/// A warning if there are too few runs.
+pub(super) fn few_runs_note(replications: u32) -> Option<Block> {
+    (replications < ENOUGH_RUNS)
+        .then(|| Block::Note("Use --replications 10 or more for reliable intervals.".to_owned()))
+}
+
+/// All values of the scenario, including the defaults.
+pub(super) fn all_values(scenario: &Scenario) -> Section {
+    let values = toml::Value::try_from(scenario).ok();
+    let keys = ["seed", "duration", "warmup", "cluster", "topology", "detector", "verdict", "network"];
+    let fact = |key: &str| Some((key.to_owned(), values.as_ref()?.get(key)?.to_string()));
+    let faults = scenario.own_faults().iter().filter_map(|fault| toml::Value::try_from(fault).ok());
+    let faults = faults.enumerate().map(|(number, fault)| (format!("faults.{number}"), fault.to_string()));
+    Section::new("All values", [Block::Facts(keys.into_iter().filter_map(fact).chain(faults).collect())])
+}

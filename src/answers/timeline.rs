@@ -1,0 +1,308 @@
+//! Charts of one run: the faults of its nodes, who declared them dead, and who led.
+
+mod node_histories;
+mod replay;
+mod shown_nodes;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+pub(super) use node_histories::{Lasting, NodeHistories, NodeProblem, degradation_text};
+pub(crate) use replay::Replay;
+
+use super::charts::time_axis;
+use super::setup::list_text;
+use crate::answers::formats::Block;
+use crate::answers::formats::chart::{Chart, ConditionPeriod, Drawing, Lane, NodeCondition, OpinionPeriod};
+use crate::base::units::numbers::{counted, format_number, short_duration, sort_by_number};
+use crate::base::units::range::TimeRange;
+use crate::base::units::time::Time;
+use crate::engine::event_log::{Event, EventFilter, RecordedEvents};
+use crate::engine::outcome::run_outcome::Outcome;
+use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{Authority, Opinion};
+use crate::model::scenario::Scenario;
+
+/// The maximum number of observers per lane.
+const MAX_OBSERVERS: usize = 4;
+/// The maximum number of periods of each kind per lane.
+const MAX_PER_LANE: usize = 100;
+
+/// What happened to some nodes in one run.
+pub(crate) struct Timeline<'a> {
+    scenario: &'a Scenario,
+    run: u32,
+    nodes: Vec<NodeId>,
+    histories: NodeHistories,
+    /// The end of the recorded events, in seconds.
+    end: f64,
+    /// The node whose crash is shown close up, and the times of its last heartbeats.
+    crash: Option<(NodeId, Vec<f64>)>,
+}
+
+impl<'a> Timeline<'a> {
+    /// The nodes whose events say most about a run, and the filter that records these events.
+    pub(crate) fn choose_nodes(
+        scenario: &Scenario,
+        run: u32,
+        outcome: &Outcome,
+    ) -> (Vec<NodeId>, EventFilter) {
+        let nodes = shown_nodes::choose(scenario, run, outcome);
+        let filter = shown_nodes::event_filter(scenario, &nodes, outcome);
+        (nodes, filter)
+    }
+
+    /// The timeline of these nodes.
+    pub(crate) fn new(
+        scenario: &'a Scenario,
+        run: u32,
+        nodes: Vec<NodeId>,
+        log: &RecordedEvents,
+    ) -> Timeline<'a> {
+        let end = log
+            .events
+            .last()
+            .filter(|_| log.omitted > 0)
+            .map_or(Time::ZERO + scenario.duration, |last| last.at);
+        let histories = NodeHistories::of(
+            scenario,
+            log,
+            &nodes.iter().copied().collect(),
+            TimeRange { from: Time::ZERO, until: end },
+        );
+        Timeline {
+            scenario,
+            run,
+            nodes,
+            histories,
+            end: end.since_start().seconds(),
+            crash: last_heartbeats(log),
+        }
+    }
+
+    /// The first crash: the last heartbeats of the node, its silence, and the verdict.
+    fn crash_close_up(&self) -> Option<Chart> {
+        let (node, heartbeats) = self.crash.as_ref()?;
+        let (first, last) = (*heartbeats.first()?, *heartbeats.last()?);
+        let later = TimeRange { from: last, until: self.end };
+        let crash = self
+            .states(*node, later)
+            .into_iter()
+            .find(|state| state.condition == NodeCondition::Crashed)?
+            .from;
+        let verdicts = self.opinions(*node, later).filter(|opinion| opinion.dead && opinion.from >= crash);
+        let verdict = verdicts.map(|opinion| opinion.from).reduce(f64::min)?;
+        let window = TimeRange { from: first, until: verdict };
+        let margin = (verdict - first) / 10.0;
+        let window = TimeRange { from: window.from - margin, until: (window.until + margin).min(self.end) };
+        let lane =
+            Lane { heartbeats: heartbeats.iter().map(|at| at - crash).collect(), ..self.lane(*node, window) };
+        let title = format!(
+            "One crash close up: {} is declared dead {} later, after {} of silence",
+            lane.name,
+            short_duration(verdict - crash),
+            short_duration(verdict - last)
+        );
+        Some(self.chart(title, vec![lane], window, crash))
+    }
+
+    /// The chart of the whole run, with a note. There is none if nothing happened.
+    pub(super) fn blocks(&self) -> Vec<Block> {
+        let window = TimeRange { from: 0.0, until: self.end };
+        let lanes = self.lanes(window);
+        if lanes.iter().all(|lane| lane.states.is_empty() && lane.opinions.is_empty()) {
+            return Vec::new();
+        }
+        let count =
+            |is: fn(&OpinionPeriod) -> bool| lanes.iter().filter(|lane| lane.opinions.iter().any(is)).count();
+        let (dead, wrong) = (count(|opinion| opinion.dead), count(|opinion| opinion.dead && opinion.wrong));
+        let title = format!("The cluster declares {dead} of these nodes dead, {wrong} of them while alive");
+        let note = format!(
+            "A lane shows at most {MAX_OBSERVERS} observers. hbsim why explains a wrong opinion, and hbsim trace lists all events."
+        );
+        let charts = self.crash_close_up().into_iter().chain([self.chart(title, lanes, window, 0.0)]);
+        charts.map(Block::Chart).chain([Block::Note(note)]).collect()
+    }
+
+    /// Who declares whom dead during the first partition.
+    pub(super) fn first_partition(&self) -> Chart {
+        let partition = self.first_fault().map_or(TimeRange { from: 0.0, until: self.end }, Lasting::seconds);
+        let mut subjects: BTreeMap<BTreeSet<String>, Vec<String>> = BTreeMap::new();
+        for node in &self.nodes {
+            let verdicts = self.opinions(*node, partition).filter(|opinion| opinion.dead);
+            let observers: BTreeSet<String> = verdicts.map(|opinion| opinion.observer).collect();
+            if !observers.is_empty() {
+                subjects.entry(observers).or_default().push(self.scenario.node_name(*node));
+            }
+        }
+        let names = |names: Vec<String>, many: &str| {
+            if names.len() > 4 { format!("{} {many}", names.len()) } else { list_text(&names) }
+        };
+        let clause = |(observers, subjects): (BTreeSet<String>, Vec<String>)| {
+            let verb = if observers.len() == 1 { "declares" } else { "declare" };
+            format!(
+                "{} {verb} {} dead",
+                names(Vec::from_iter(observers), "observers"),
+                names(subjects, "of these nodes")
+            )
+        };
+        let title = match subjects.len() {
+            0 => "None of these nodes is declared dead".to_owned(),
+            1 | 2 => subjects.into_iter().map(clause).collect::<Vec<_>>().join("; "),
+            _ => format!("{} of these nodes are declared dead", subjects.values().flatten().count()),
+        };
+        let window = self.around(partition);
+        let mut lanes = self.lanes(window);
+        for lane in &mut lanes {
+            let is_cut_off = lane.states.iter().any(|state| state.condition == NodeCondition::Partitioned);
+            lane.group = if is_cut_off { "the side that is cut off" } else { "the main side" }.to_owned();
+        }
+        lanes.sort_by(|one, other| one.group.cmp(&other.group));
+        self.chart(title, lanes, window, partition.from)
+    }
+
+    /// Who leads around the first fault if that brings a new leader, and otherwise in the whole run.
+    pub(super) fn leaders(&self) -> Chart {
+        let terms = &self.histories.leadership;
+        let takeover = self.first_fault().and_then(|fault| {
+            let old = terms
+                .iter()
+                .rfind(|term| term.from <= fault.from)
+                .filter(|term| term.value == fault.value.node)?;
+            let new = terms.iter().find(|term| term.from > fault.from && term.from < fault.until)?;
+            Some((fault, old, new))
+        });
+        let (title, window) = match takeover {
+            Some((fault, old, new)) => {
+                let [start, old_end, new_start] = [fault.from, old.until, new.from].map(Time::seconds);
+                let [old, new] = [old, new].map(|term| self.scenario.node_name(term.value));
+                let happens = match fault.value.condition {
+                    NodeCondition::Crashed => "crashes".to_owned(),
+                    other => format!("is {}", other.name()),
+                };
+                let mut title =
+                    format!("{new} takes over {} after {old} {happens}", short_duration(new_start - start));
+                if old_end > new_start {
+                    title +=
+                        &format!(", but {old} leads for another {}", short_duration(old_end - new_start));
+                }
+                (title, self.around(TimeRange { from: start, until: old_end.max(new_start) }))
+            }
+            None => (
+                format!("These nodes win {} in one run", counted(terms.len() as f64, "election")),
+                TimeRange { from: 0.0, until: self.end },
+            ),
+        };
+        let lanes = self.lanes(window).into_iter().map(|lane| Lane { opinions: Vec::new(), ..lane });
+        self.chart(title, lanes.collect(), window, takeover.map_or(0.0, |(fault, ..)| fault.from.seconds()))
+    }
+
+    /// The first crash or partition, or else the first other fault.
+    fn first_fault(&self) -> Option<&Lasting<NodeProblem>> {
+        let faults =
+            self.histories.problems.iter().filter(|fault| fault.until > Time::ZERO + self.scenario.warmup);
+        faults.min_by_key(|fault| {
+            !matches!(fault.value.condition, NodeCondition::Crashed | NodeCondition::Partitioned)
+        })
+    }
+
+    /// A period with some time before and after it.
+    fn around(&self, TimeRange { from, until }: TimeRange) -> TimeRange {
+        let margin = (until - from) / 4.0;
+        TimeRange { from: (from - margin).max(0.0), until: (until + margin).min(self.end) }
+    }
+
+    /// A chart of these lanes, with times since `origin`. It ends early if a lane would be too crowded.
+    fn chart(&self, title: String, mut lanes: Vec<Lane>, window: TimeRange, origin: f64) -> Chart {
+        let (from, mut until) = (window.from - origin, window.until - origin);
+        for lane in &mut lanes {
+            let states = lane.states.iter_mut().flat_map(|state| [&mut state.from, &mut state.until]);
+            let opinions =
+                lane.opinions.iter_mut().flat_map(|opinion| [&mut opinion.from, &mut opinion.until]);
+            states.chain(opinions).for_each(|time| *time -= origin);
+
+            let states = lane.states.drain(MAX_PER_LANE.min(lane.states.len())..).map(|state| state.from);
+            let opinions =
+                lane.opinions.drain(MAX_PER_LANE.min(lane.opinions.len())..).map(|opinion| opinion.from);
+            until = states.chain(opinions).fold(until, f64::min);
+        }
+        let since = if origin > 0.0 { " since the fault" } else { "" };
+        let mut label = format!("time{since} in run {}", self.run);
+        let all = self.scenario.cluster().nodes();
+        if lanes.len() < all as usize {
+            label += &format!(" ({} of {} nodes)", lanes.len(), format_number(all.into()));
+        }
+        let summary =
+            format!("Each lane shows a node from {} to {}.", short_duration(from), short_duration(until));
+        Chart { title, summary, drawing: Drawing::Lanes { x: time_axis(label), lanes, from, until } }
+    }
+
+    fn lanes(&self, window: TimeRange) -> Vec<Lane> {
+        self.nodes.iter().map(|node| self.lane(*node, window)).collect()
+    }
+
+    fn lane(&self, node: NodeId, window: TimeRange) -> Lane {
+        let mut opinions: Vec<OpinionPeriod> = self.opinions(node, window).collect();
+        let mut observers = BTreeSet::new();
+        opinions.retain(|opinion| {
+            observers.contains(&opinion.observer)
+                || (observers.len() < MAX_OBSERVERS && observers.insert(opinion.observer.clone()))
+        });
+        sort_by_number(&mut opinions, |opinion| opinion.from);
+        let (name, states) = (self.scenario.node_name(node), self.states(node, window));
+        Lane { name, states, opinions, ..Lane::default() }
+    }
+
+    /// The faults of a node, and its terms as the leader.
+    fn states(&self, node: NodeId, window: TimeRange) -> Vec<ConditionPeriod> {
+        let period = |TimeRange { from, until }: TimeRange, problem: &NodeProblem| {
+            let NodeProblem { condition, note, by_action, .. } = problem.clone();
+            ConditionPeriod { from, until, condition, by_action, note }
+        };
+        let faults = self.histories.problems.iter().filter(|fault| fault.value.node == node);
+        let faults = faults.map(|fault| period(fault.seconds(), &fault.value));
+        let leads =
+            NodeProblem { node, condition: NodeCondition::Leader, note: String::new(), by_action: false };
+        let terms = self.histories.leadership.iter().filter(|term| term.value == node);
+        let terms = terms.map(|term| period(term.seconds(), &leads));
+        let mut states: Vec<_> = faults
+            .chain(terms)
+            .filter(|state| state.from < window.until && state.until > window.from)
+            .collect();
+        sort_by_number(&mut states, |state| state.from);
+        states
+    }
+
+    /// What observers think of a node. Where a protocol decides, the opinion of one observer is only a suspicion.
+    fn opinions(&self, node: NodeId, window: TimeRange) -> impl Iterator<Item = OpinionPeriod> {
+        let NodeHistories { problems, opinions, verdicts, .. } = &self.histories;
+        let each_decides = self.scenario.topology_properties().authority == Authority::FirstObserver;
+        let crashes = problems
+            .iter()
+            .filter(|fault| fault.value.node == node && fault.value.condition == NodeCondition::Crashed);
+        let crashes: Vec<TimeRange> = crashes.map(Lasting::seconds).collect();
+        let verdicts =
+            verdicts.iter().filter(move |_| !each_decides).map(|range| (range.value, range.seconds(), true));
+        let opinions = opinions.iter().map(move |range| {
+            (range.value.pair, range.seconds(), each_decides && range.value.opinion == Opinion::Dead)
+        });
+        let shown = verdicts.chain(opinions).filter(move |(pair, TimeRange { from, until }, _)| {
+            pair.subject == node && *from < window.until && *until > window.from
+        });
+        shown.map(move |(pair, TimeRange { from, until }, dead)| {
+            let wrong = !crashes.iter().any(|crash| (crash.from..crash.until).contains(&from));
+            OpinionPeriod { observer: self.scenario.node_name(pair.observer), from, until, dead, wrong }
+        })
+    }
+}
+
+/// The subject of the recorded heartbeats, and when the first of its observers counted them.
+fn last_heartbeats(log: &RecordedEvents) -> Option<(NodeId, Vec<f64>)> {
+    let heartbeats = log.events.iter().filter_map(|logged| match logged.event {
+        Event::DeadlineSet { pair, .. } => Some((pair, logged.at.seconds())),
+        _ => None,
+    });
+    let (first, _) = heartbeats.clone().next()?;
+    Some((first.subject, heartbeats.filter(|(pair, _)| *pair == first).map(|(_, at)| at).collect()))
+}

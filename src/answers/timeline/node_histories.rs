@@ -1,0 +1,157 @@
+//! The problems of nodes and the opinions about them, as periods of time.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use crate::answers::formats::chart::NodeCondition;
+use crate::base::units::numbers::format_number;
+use crate::base::units::range::TimeRange;
+use crate::base::units::time::Time;
+use crate::engine::event_log::{ActiveFault, Event, OpinionChange, Period, RecordedEvents};
+use crate::engine::network::partitions::Partitions;
+use crate::engine::protocol::cluster::{Cluster, NodeId, Pair};
+use crate::engine::protocol::{Degradation, DegradedLinks, ElectionRole, FaultEffect, PauseScope};
+use crate::model::scenario::Scenario;
+
+/// A period of time in which a value applied.
+#[derive(Clone, Debug, PartialEq)]
+pub(in crate::answers) struct Lasting<X> {
+    pub(in crate::answers) from: Time,
+    pub(in crate::answers) until: Time,
+    pub(in crate::answers) value: X,
+}
+
+impl<X> Lasting<X> {
+    /// The start and the end in seconds.
+    pub(super) fn seconds(&self) -> TimeRange {
+        TimeRange { from: self.from.seconds(), until: self.until.seconds() }
+    }
+}
+
+/// A problem of a node.
+#[derive(Clone, Debug, PartialEq)]
+pub(in crate::answers) struct NodeProblem {
+    pub(in crate::answers) node: NodeId,
+    pub(in crate::answers) condition: NodeCondition,
+    pub(in crate::answers) note: String,
+    pub(in crate::answers) by_action: bool,
+}
+
+/// The problems, opinions and leaders of a run, ordered by their beginning.
+#[derive(Debug, Default)]
+pub(in crate::answers) struct NodeHistories {
+    /// The problems of the requested nodes.
+    pub(in crate::answers) problems: Vec<Lasting<NodeProblem>>,
+    /// The opinions that a node is suspected or dead.
+    pub(in crate::answers) opinions: Vec<Lasting<OpinionChange>>,
+    /// The periods in which an observer had declared a subject dead for the cluster.
+    pub(super) verdicts: Vec<Lasting<Pair>>,
+    /// The periods in which a node was the leader.
+    pub(in crate::answers) leadership: Vec<Lasting<NodeId>>,
+}
+
+impl NodeHistories {
+    /// Finds the periods in a window of time. `nodes` are those whose problems are wanted.
+    pub(in crate::answers) fn of(
+        scenario: &Scenario,
+        event_log: &RecordedEvents,
+        nodes: &BTreeSet<NodeId>,
+        window: TimeRange<Time>,
+    ) -> NodeHistories {
+        let cluster = scenario.cluster();
+        let mut histories = NodeHistories::default();
+        for Period { event, from, until } in event_log.periods(window.until) {
+            let from = from.max(window.from);
+            match event {
+                Event::FaultStarted(fault) => {
+                    let (condition, note) = describe(&fault.effect);
+                    for node in affected_nodes(&fault, nodes, cluster) {
+                        let value =
+                            NodeProblem { node, condition, note: note.clone(), by_action: fault.by_action };
+                        histories.problems.push(Lasting { from, until, value });
+                    }
+                }
+                Event::OpinionChanged(value) => histories.opinions.push(Lasting { from, until, value }),
+                Event::DeclaredDead(value) => histories.verdicts.push(Lasting { from, until, value }),
+                Event::ElectionRoleChanged { node: value, role: ElectionRole::Leader } => {
+                    histories.leadership.push(Lasting { from, until, value });
+                }
+                _ => (),
+            }
+        }
+        histories
+    }
+}
+
+/// The condition of a node that is affected by a fault, and a note about it.
+fn describe(effect: &FaultEffect) -> (NodeCondition, String) {
+    let (condition, note) = match effect {
+        FaultEffect::Crash { .. } => (NodeCondition::Crashed, "the process is gone"),
+        FaultEffect::Hang => (NodeCondition::Crashed, "the application hangs, but heartbeats continue"),
+        FaultEffect::Pause(pause) => match pause.scope {
+            PauseScope::Process => (NodeCondition::Paused, "the process is paused"),
+            PauseScope::Application => {
+                (NodeCondition::Paused, "the application is paused, but heartbeats continue")
+            }
+        },
+        FaultEffect::Partition(_) => {
+            (NodeCondition::Partitioned, "messages from or to other nodes are blocked")
+        }
+        FaultEffect::SlowProcessing(_) => (NodeCondition::Degraded, "the node handles messages slowly"),
+        FaultEffect::ClockDrift { ppm } => {
+            let direction = if *ppm < 0.0 { "slow" } else { "fast" };
+            let note = format!("its clock runs {} ppm {direction}", format_number(ppm.abs()));
+            return (NodeCondition::Degraded, note);
+        }
+        FaultEffect::Degradation(degradation) => {
+            return (NodeCondition::Degraded, format!("its links {}", degradation_text(degradation)));
+        }
+    };
+    (condition, note.to_owned())
+}
+
+/// What degraded links do: `lose another 5 % of messages and take 2 times as long`.
+pub(in crate::answers) fn degradation_text(degradation: &Degradation) -> String {
+    let mut effects = Vec::new();
+    if degradation.loss > 0.0 {
+        effects.push(format!("lose another {} % of messages", format_number(degradation.loss * 100.0)));
+    }
+    if degradation.latency_factor != 1.0 {
+        effects.push(format!("take {} times as long", format_number(degradation.latency_factor)));
+    }
+    if degradation.added_latency.nanos() > 0 {
+        effects.push(format!("take {} longer", degradation.added_latency));
+    }
+    effects.join(" and ")
+}
+
+/// Those of `nodes` that are affected by a fault.
+fn affected_nodes(fault: &ActiveFault, nodes: &BTreeSet<NodeId>, cluster: Cluster) -> Vec<NodeId> {
+    let mut partitions = Partitions::default();
+    if let FaultEffect::Partition(partition) = &fault.effect {
+        partitions.start(fault.id, partition, cluster, fault.node);
+    }
+    let contains = |ranges: &[Range<u32>], node: NodeId| ranges.iter().any(|range| range.contains(&node.0));
+    let is_affected = |node: &NodeId| match &fault.effect {
+        FaultEffect::Partition(_) => is_partitioned(*node, &partitions, cluster),
+        FaultEffect::Degradation(degradation) => match &degradation.links {
+            DegradedLinks::ToAndFrom(ranges) if ranges.is_empty() => fault.node == Some(*node),
+            DegradedLinks::ToAndFrom(ranges) => contains(ranges, *node),
+            DegradedLinks::Between(from, to) => contains(from, *node) || contains(to, *node),
+        },
+        _ => fault.node == Some(*node),
+    };
+    nodes.iter().copied().filter(is_affected).collect()
+}
+
+/// Whether a node is on the smaller side of a partition: it is separated from at least as many nodes as the other side is.
+fn is_partitioned(node: NodeId, partitions: &Partitions, cluster: Cluster) -> bool {
+    let separated_from = |node: NodeId| {
+        (0..cluster.nodes()).map(NodeId).filter(move |other| {
+            *other != node && (partitions.blocks(node, *other) || partitions.blocks(*other, node))
+        })
+    };
+    separated_from(node)
+        .next()
+        .is_some_and(|other| separated_from(node).count() >= separated_from(other).count())
+}

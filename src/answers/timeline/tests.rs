@@ -1,0 +1,158 @@
+//! Tests of the timeline with small runs.
+
+use std::sync::Arc;
+
+use super::*;
+use crate::analysis::single_run::ScenarioRunner;
+use crate::base::config::{Document, FileLoader};
+use crate::engine::control::RunControl;
+use crate::engine::event_log::{EventFilter, EventSelector, OpinionChange};
+
+fn scenario(text: &str) -> Scenario {
+    let document = Document::parse("test", text).expect("a document");
+    Scenario::read(&document, FileLoader::from(std::path::Path::new("."))).expect("a scenario")
+}
+
+/// The lanes of the first run of a scenario.
+fn lanes_of(text: &str) -> Vec<Lane> {
+    let scenario = scenario(text);
+    let timeline = crate::commands::timeline(&scenario, &[], &RunControl::default()).expect("a timeline");
+    timeline.lanes(TimeRange { from: 0.0, until: timeline.end })
+}
+
+const CENTRAL: &str = r#"
+duration = "60s"
+[topology]
+kind = "centralized"
+interval = "1s"
+[detector]
+kind = "timeout"
+timeout = "3s"
+[network]
+latency = { kind = "constant", value = "1ms" }
+"#;
+
+fn central(nodes: u32, faults: &str) -> String {
+    format!("{CENTRAL}[cluster]\nnodes = {nodes}\n{faults}")
+}
+
+fn lane<'a>(lanes: &'a [Lane], name: &str) -> &'a Lane {
+    lanes.iter().find(|lane| lane.name == name).expect("a lane")
+}
+
+fn states(lane: &Lane) -> Vec<(NodeCondition, f64, f64)> {
+    lane.states.iter().map(|state| (state.condition, state.from, state.until)).collect()
+}
+
+#[test]
+fn timeline_shows_crash_and_detection() {
+    let crash = "[[faults]]\nkind = \"crash\"\nnodes = \"n1\"\nat = \"20s\"\nfor = \"10s\"\n";
+    let lanes = lanes_of(&central(3, crash));
+    let names: Vec<&str> = lanes.iter().map(|lane| lane.name.as_str()).collect();
+    assert_eq!(names, ["m0", "n0", "n1", "n2"], "the monitor is on top");
+    let n1 = lane(&lanes, "n1");
+    assert_eq!(states(n1), [(NodeCondition::Crashed, 20.0, 30.0)]);
+    let [opinion] = &n1.opinions[..] else { panic!("{:?}", n1.opinions) };
+    assert!(opinion.dead && !opinion.wrong && opinion.observer == "m0");
+    assert!(
+        opinion.from > 22.0 && opinion.from < 23.1 && opinion.until > 30.0 && opinion.until < 31.1,
+        "{opinion:?}"
+    );
+}
+
+#[test]
+fn timeline_marks_the_smaller_side_of_a_partition() {
+    let partition = "[[faults]]\nkind = \"partition\"\nisolate = \"n0\"\nat = \"20s\"\nfor = \"10s\"\n";
+    let lanes = lanes_of(&central(3, partition));
+    for (name, expected) in [("n0", 1), ("m0", 0), ("n1", 0), ("n2", 0)] {
+        let seen = states(lane(&lanes, name));
+        assert_eq!(seen, vec![(NodeCondition::Partitioned, 20.0, 30.0); expected], "{name}");
+    }
+    assert!(lane(&lanes, "n0").opinions.iter().all(|opinion| opinion.dead && opinion.wrong));
+}
+
+#[test]
+fn timeline_ends_faults_correctly() {
+    let faults = "
+        [[faults]]\nkind = \"pause\"\nnodes = \"n0\"\nat = \"10s\"\nfor = \"20s\"
+        [[faults]]\nkind = \"crash\"\nnodes = \"n0\"\nat = \"15s\"\nfor = \"1s\"
+        [[faults]]\nkind = \"clock\"\nnodes = \"n1\"\nat = \"40s\"\ndrift = 100
+        [[faults]]\nkind = \"degrade\"\nnodes = \"n2\"\nat = \"5s\"\nfor = \"5s\"\nloss = 0.5";
+    let lanes = lanes_of(&central(3, faults));
+    let (paused, crashed) = (NodeCondition::Paused, NodeCondition::Crashed);
+    assert_eq!(states(lane(&lanes, "n0")), [(paused, 10.0, 15.0), (crashed, 15.0, 16.0)]);
+    assert_eq!(states(lane(&lanes, "n1")), [(NodeCondition::Degraded, 40.0, 60.0)]);
+    assert_eq!(lane(&lanes, "n1").states[0].note, "its clock runs 100 ppm fast");
+    assert_eq!(states(lane(&lanes, "n2")), [(NodeCondition::Degraded, 5.0, 10.0)]);
+    assert_eq!(lane(&lanes, "n2").states[0].note, "its links lose another 50 % of messages");
+}
+
+#[test]
+fn timeline_prefers_affected_nodes() {
+    let faults = "
+        [[faults]]\nkind = \"crash\"\nnodes = [\"n500\", \"n700\"]\nat = \"20s\"
+        [[faults]]\nkind = \"pause\"\nnodes = \"n900\"\nat = \"20s\"\nfor = \"1s\"";
+    let lanes = lanes_of(&central(1000, faults));
+    let names: Vec<&str> = lanes.iter().map(|lane| lane.name.as_str()).collect();
+    assert_eq!(names, ["m0", "n0", "n1", "n2", "n3", "n4", "n5", "n500", "n700", "n900"]);
+}
+
+#[test]
+fn timeline_limits_observers() {
+    let text = r#"
+        duration = "60s"
+        [cluster]
+        nodes = 20
+        [topology]
+        kind = "gossip"
+        interval = "1s"
+        [detector]
+        kind = "timeout"
+        timeout = "8s"
+        [[faults]]
+        kind = "crash"
+        nodes = "n3"
+        at = "20s"
+    "#;
+    let lanes = lanes_of(text);
+    let n3 = lane(&lanes, "n3");
+    let observers: BTreeSet<&str> = n3.opinions.iter().map(|opinion| opinion.observer.as_str()).collect();
+    assert_eq!(observers.len(), MAX_OBSERVERS);
+}
+
+#[test]
+fn filtered_log_has_the_same_opinions() {
+    let scenario = scenario(
+        r#"
+        duration = "300s"
+        [cluster]
+        nodes = 8
+        [topology]
+        kind = "gossip"
+        interval = "1s"
+        [detector]
+        kind = "timeout"
+        timeout = "6s"
+        [[faults]]
+        kind = "crash"
+        nodes = "all"
+        mtbf = "60s"
+        for = "40s"
+        "#,
+    );
+    let simulation = ScenarioRunner { scenario: &scenario, by_second: false };
+    let (from, until) = (Time::ZERO, Time::ZERO + scenario.duration);
+    let opinions = |selects: EventSelector| -> Vec<Lasting<OpinionChange>> {
+        let event_filter = Some(EventFilter { from, until, max_events: usize::MAX, selects });
+        let event_log =
+            simulation.simulate(0, event_filter, &RunControl::default()).expect("an outcome").event_log;
+        let mut opinions =
+            NodeHistories::of(&scenario, &event_log, &BTreeSet::new(), TimeRange { from, until }).opinions;
+        opinions.retain(|range| range.value.pair.subject == NodeId(1));
+        opinions.sort_by_key(|range| (range.from, range.value.pair.observer));
+        opinions
+    };
+    let all = opinions(Arc::new(|_| true));
+    assert!(all.len() > 10, "{all:?}");
+    assert_eq!(opinions(Arc::new(|event| event.subject() == Some(NodeId(1)))), all);
+}

@@ -1,0 +1,279 @@
+//! The answer of `hbsim tune`.
+
+mod data;
+mod table;
+
+pub(crate) use data::write_tuning;
+
+use super::charts::{error_bar, number_axis};
+use super::long_term::{at_once_sentence, causes_sentence, caveats, rate_sentence, source_text};
+use super::setup::{evidence_text, list_text};
+use crate::analysis::tuning::{Advice, Candidate, GoalKind, Tuning};
+use crate::answers::formats::chart::{Chart, Drawing};
+use crate::answers::formats::{Block, Report, Section};
+use crate::base::statistics::Estimate;
+use crate::base::units::numbers::{counted, format_seconds, percent, short_duration};
+use crate::model::metrics::Statistic;
+use table::{comparison, rate_text, values_of};
+
+/// The result of a search.
+pub(crate) fn tuning_report(tuning: &Tuning) -> Report {
+    let Tuning { chosen, scenario, .. } = tuning;
+    let mut overview = Vec::new();
+    if tuning.advice == Advice::Change {
+        overview.push(Block::Code(lines_to_paste(chosen).join("\n")));
+    }
+    overview.push(Block::Table(comparison(tuning)));
+    let paragraphs = if tuning.meets_goals() { remarks(tuning) } else { options(tuning) };
+    overview.extend(paragraphs.into_iter().filter(|text| !text.is_empty()).map(Block::Paragraph));
+    overview.extend(
+        scenario.conditions.iter().flat_map(|conditions| &conditions.notes).cloned().map(Block::Note),
+    );
+    let nodes = counted(scenario.cluster().members.into(), "node");
+    Report {
+        title: scenario.name.clone(),
+        question: "Are the interval and the timeout good?".to_owned(),
+        answer: answer(tuning),
+        setup: format!("Scenario {} with {nodes}.{}", scenario.name, evidence_text(scenario)),
+        overview,
+        details: vec![Section::new("Causes of false positives", chart(tuning).map(Block::Chart))],
+        footer: vec![format!(
+            "From {} and {}. \"At most\" is the end of the 95 % interval{}.",
+            counted(chosen.detection.crashes as f64, "simulated crash"),
+            source_text(&chosen.risks.false_positives),
+            if tuning.goals.count() > 0 { ", by which goals are judged" } else { "" }
+        )],
+        missed_goal: !tuning.meets_goals(),
+        data: data::table(tuning),
+        ..Report::default()
+    }
+    .with_object(&data::object(tuning))
+}
+
+fn answer(tuning: &Tuning) -> String {
+    let Tuning { chosen, goals, scenario, .. } = tuning;
+    let conditions = scenario.conditions_text();
+    let all_goals = match goals.count() {
+        1 => "the goal",
+        2 => "both goals",
+        _ => "all goals",
+    };
+    let missed = chosen.misses(goals);
+    let mut sentences = vec![match tuning.advice {
+        Advice::Keep if goals.count() == 0 => review(tuning),
+        Advice::Keep if chosen.setting.known_problems().is_empty() => {
+            format!("Keep your settings. They meet {all_goals} {conditions}.")
+        }
+        Advice::Keep => format!("Your settings meet {all_goals} {conditions}."),
+        Advice::Change => {
+            format!("Use {}. That meets {all_goals} {conditions}.", changes_text(tuning, chosen))
+        }
+        Advice::CheckFailed => {
+            format!("Your settings are not shown to {} {conditions}.", goals_text(tuning, &missed))
+        }
+        Advice::NoSetting => {
+            let named = if missed == [GoalKind::Detection] { &missed[..] } else { &GoalKind::ALL };
+            let which = match &tuning.excluded {
+                Some(other) if other.setting.is_advisable => "setting with your value of --set",
+                Some(_) => "advisable setting",
+                None => "setting",
+            };
+            format!("No {which} is shown to {} {conditions}.", goals_text(tuning, named))
+        }
+    }];
+    if tuning.meets_goals() && goals.count() > 0 && goals.false_positives.is_none() {
+        let rate = rate_text(goals, chosen.false_positives(goals).value);
+        sentences.push(format!("False positives ({rate}) have no goal."));
+    }
+    if tuning.advice == Advice::Change && goals.detection.is_none() {
+        sentences.push(detection_sentence(tuning));
+    }
+    let lacks_margin =
+        goals.detection.is_some_and(|goal| chosen.detection.time.high >= goal.limit_with_margin());
+    if tuning.advice == Advice::Change && lacks_margin {
+        sentences.push("It leaves less than 5 % of the detection goal as a margin.".to_owned());
+    }
+    if tuning.advice != Advice::NoSetting {
+        sentences
+            .extend(chosen.setting.known_problems().iter().map(|warning| format!("Warning: {warning}.")));
+    }
+    if tuning.advice != Advice::Keep && !scenario.evidence.is_empty() && scenario.parameters.is_empty() {
+        sentences.push("The real system has no settings for these values.".to_owned());
+    }
+    if tuning.meets_goals() || missed.contains(&GoalKind::FalsePositives) {
+        sentences.extend(caveats(scenario));
+    }
+    sentences.join(" ")
+}
+
+/// What the current setting delivers.
+fn review(tuning: &Tuning) -> String {
+    let risks = &tuning.current.risks;
+    let survived = |article: &str, noun: &str, seconds: f64| match seconds {
+        0.0 => format!("not every short {noun}"),
+        f64::INFINITY => format!("any {noun}"),
+        _ => format!("{article} {noun} of {}", format_seconds(seconds)),
+    };
+    format!(
+        "{} A node survives {} and {}. {}",
+        detection_sentence(tuning),
+        survived("a", "pause", risks.survival.pause),
+        survived("an", "outage", risks.survival.outage),
+        rate_sentence(&tuning.scenario, &risks.false_positives)
+    )
+}
+
+fn detection_sentence(tuning: &Tuning) -> String {
+    let detection = &tuning.chosen.detection;
+    match detection.time.value {
+        f64::INFINITY => format!("{} of the crashes are never detected.", percent(detection.undetected)),
+        time => format!("A dead machine is detected within {} (p99).", short_duration(time)),
+    }
+}
+
+/// What some goals ask for: `detect a crash within 30 s (p99) and survive 10 s`.
+fn goals_text(Tuning { goals, .. }: &Tuning, kinds: &[GoalKind]) -> String {
+    let text = |kind: &GoalKind| match kind {
+        GoalKind::Detection => goals.detection.map(|goal| {
+            format!("detect a crash within {} ({})", format_seconds(goal.limit.seconds()), goal.label())
+        }),
+        GoalKind::FalsePositives => goals.false_positives.map(|goal| {
+            format!("have less than {} per {}", counted(goal.limit, "false positive"), goal.unit())
+        }),
+        GoalKind::Survival => {
+            goals.survival.map(|span| format!("survive faults of {}", format_seconds(span.seconds())))
+        }
+        GoalKind::Messages => {
+            goals.messages.map(|goal| format!("send less than {} a second", counted(goal.per_s, "message")))
+        }
+    };
+    let texts: Vec<String> = kinds.iter().filter_map(text).collect();
+    list_text(&texts.iter().map(String::as_str).collect::<Vec<_>>())
+}
+
+/// The values in which a setting differs from the current one: `session.timeout.ms=38000`, `a timeout of 9 s`.
+fn changes_text(tuning: &Tuning, candidate: &Candidate) -> String {
+    let (before, mut values) = (values_of(&tuning.current), values_of(candidate));
+    if values != before {
+        values.retain(|value| !before.contains(value));
+    }
+    let text = |(name, value): &(String, String)| match name.as_str() {
+        "interval" => format!("an interval of {value}"),
+        "timeout" => format!("a timeout of {value}"),
+        _ => format!("{name}={value}"),
+    };
+    values.iter().map(text).collect::<Vec<_>>().join(" and ")
+}
+
+/// The lines for the configuration of the real system, or else the options for hbsim.
+fn lines_to_paste(candidate: &Candidate) -> Vec<String> {
+    let setting = &candidate.setting;
+    let option =
+        |set: &String| if set.contains('"') { format!("--set '{set}'") } else { format!("--set {set}") };
+    let is_parameter =
+        |set: &&String| setting.scenario.parameters.iter().any(|one| set.starts_with(&one.name));
+    let others = setting.assignments.iter().filter(|set| !is_parameter(set));
+    setting.scenario.lines_to_paste().into_iter().chain(others.map(option)).collect()
+}
+
+/// Where the false positives of the chosen setting come from.
+fn causes_paragraph(tuning: &Tuning) -> String {
+    let rate = &tuning.chosen.risks.false_positives;
+    // A review has named them in its answer.
+    let causes = causes_sentence(rate, " of false positives").filter(|_| tuning.goals.count() > 0);
+    causes.into_iter().chain(at_once_sentence(rate)).collect::<Vec<_>>().join(" ")
+}
+
+/// What to know about a setting that meets the goals.
+fn remarks(tuning: &Tuning) -> Vec<String> {
+    let goals = &tuning.goals;
+    let factor = goals.rate_or_default().unit_factor(tuning.scenario.cluster().members);
+    let elsewhere =
+        tuning.elsewhere.iter().map(|(name, rate)| format!("{name} {}", rate_text(goals, rate * factor)));
+    let mut paragraphs = vec![causes_paragraph(tuning)];
+    if !tuning.elsewhere.is_empty() {
+        paragraphs
+            .push(format!("In other conditions, roughly: {}.", elsewhere.collect::<Vec<_>>().join(", ")));
+    }
+    if goals.count() == 0 {
+        let examples = "--detect 30s, --false-positives 1/month or --survive 10s";
+        paragraphs.push(format!("For advice, add goals such as {examples}."));
+    }
+    paragraphs
+}
+
+/// Why the goals are missed, and what it would take.
+fn options(tuning: &Tuning) -> Vec<String> {
+    let Tuning { chosen, goals, .. } = tuning;
+    let mut paragraphs = Vec::new();
+    if chosen.meets(GoalKind::Detection, goals) == Some(false) {
+        paragraphs.push(why_too_slow(tuning));
+    }
+    if chosen.meets(GoalKind::FalsePositives, goals) == Some(false) {
+        paragraphs.push(causes_paragraph(tuning));
+        let (rate, limit) = (chosen.false_positives(goals), goals.rate_or_default().limit);
+        let cause = chosen.risks.false_positives.causes.first();
+        if rate.value < limit {
+            paragraphs.push(
+                "The estimate of the false positives meets the goal, but its upper limit does not."
+                    .to_owned(),
+            );
+        } else if let Some(cause) = cause.filter(|cause| rate.high * (1.0 - cause.share) < limit) {
+            paragraphs
+                .push(format!("Option: avoid {}. The other false positives meet the goal.", cause.name));
+        }
+    }
+    if tuning.advice == Advice::NoSetting && goals.detection.is_none() && goals.messages.is_none() {
+        paragraphs.push("A longer interval was not tried. You can give one with --set.".to_owned());
+    }
+    if let Some(slower) = &tuning.slower {
+        let time = short_duration(slower.detection.time.high);
+        paragraphs.push(format!(
+            "Option: accept a detection time of {time}, with {}.",
+            changes_text(tuning, slower)
+        ));
+    }
+    if let Some(other) = &tuning.excluded {
+        let warnings: String =
+            other.setting.warnings().iter().map(|warning| format!(" Warning: {warning}.")).collect();
+        let (changes, missed) = (changes_text(tuning, other), other.misses(goals));
+        paragraphs.push(match missed[..] {
+            [] => format!("Option: {changes} would meet the goals.{warnings}"),
+            _ => format!(
+                "With {changes}, it is fast enough, but not shown to {}.{warnings}",
+                goals_text(tuning, &missed)
+            ),
+        });
+    }
+    paragraphs
+}
+
+fn why_too_slow(tuning: &Tuning) -> String {
+    let detection = &tuning.chosen.detection;
+    match detection.time.high {
+        f64::INFINITY if detection.undetected > 0.0 => {
+            format!("Cause: {} of the crashes are never detected.", percent(detection.undetected))
+        }
+        f64::INFINITY if tuning.goals.detection_or_default().statistic == Statistic::Quantile(1.0) => {
+            "Cause: no formula limits this detection time, and no simulation shows a maximum. Use p99 or p999.".to_owned()
+        }
+        f64::INFINITY => "Cause: there are too few crashes for an upper limit. Add crashes or --replications.".to_owned(),
+        _ if tuning.advice == Advice::CheckFailed => String::new(),
+        high => format!("The fastest advisable setting that was found needs {}.", short_duration(high)),
+    }
+}
+
+/// The false positives of the chosen setting by cause.
+fn chart(Tuning { chosen, goals, .. }: &Tuning) -> Option<Chart> {
+    let (rate, total) = (&chosen.risks.false_positives, chosen.false_positives(goals));
+    let of_cause = |share: f64| Estimate { value: share * total.value, interval: None };
+    let bars = rate.causes.iter().map(|cause| error_bar(&cause.name, "", of_cause(cause.share)));
+    Some(Chart {
+        title: causes_sentence(rate, "")?.trim_end_matches('.').to_owned(),
+        summary: format!("All causes together give {}.", rate_text(goals, total.value)),
+        drawing: Drawing::ErrorBars {
+            x: number_axis(format!("false positives per {}", goals.rate_or_default().unit())),
+            bars: bars.chain([error_bar("all causes", "", total.into())]).collect(),
+        },
+    })
+}

@@ -1,0 +1,428 @@
+//! Explains a single wrong opinion or a single crash: what happened, and what would have prevented the wrong opinion or
+//! shortened the detection.
+
+mod alarm;
+mod crash;
+mod event_lines;
+mod remedies;
+mod repetitions;
+mod wrong_opinion;
+
+use std::sync::Arc;
+
+use serde::Serialize;
+
+pub(crate) use alarm::{ALARM_MARGIN_SECONDS, Reproduction};
+
+use crate::answers::formats::{Block, Report, ReportTable};
+use crate::base::units::range::TimeRange;
+use crate::base::units::time::{Span, Time};
+use crate::engine::event_log::{
+    ActiveFault, Event, EventFilter, MessageStep, Period, ROLE_MESSAGE, RecordedEvents, Silence, TimedEvent,
+};
+use crate::engine::network::partitions::Partitions;
+use crate::engine::outcome::run_outcome::{
+    Cause, CrashRecord, MAX_WRONG_OPINIONS, Outcome, WrongOpinion, WrongOpinionEnd,
+};
+use crate::engine::protocol::cluster::{NodeId, Pair};
+use crate::engine::protocol::{DegradedLinks, FaultEffect, Opinion};
+use crate::model::logs::Timestamp;
+use crate::model::scenario::Scenario;
+
+/// The wrong opinion or the crash to explain.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Incident<'a> {
+    /// The scenario in which it happened.
+    pub scenario: &'a Scenario,
+    /// The number of the run.
+    pub run: u32,
+    /// Its number among the wrong opinions or crashes of the run, from 1.
+    pub number: usize,
+    /// The wrong opinion or the crash itself.
+    pub kind: IncidentKind<'a>,
+    /// The outcome of the run.
+    pub outcome: &'a Outcome,
+    /// How times are written.
+    pub clock: Clock,
+}
+
+/// A wrong opinion or a crash.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum IncidentKind<'a> {
+    /// An observer considered a subject dead that was up.
+    WrongOpinion(&'a WrongOpinion),
+    /// A node crashed.
+    Crash(&'a CrashRecord),
+}
+
+/// Whether a setting, in the syntax of `--set`, is valid and gives the run an outcome that passes a test.
+type SettingTest<'a> = &'a dyn Fn(&str, &dyn Fn(&Outcome) -> bool) -> bool;
+
+/// The explanation.
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct IncidentReport {
+    /// What happened and why, in one or two sentences.
+    pub answer: String,
+    /// Paragraphs with the details, and with what would have helped.
+    pub explanation: Vec<String>,
+    /// Settings that would have helped, in the syntax of `--set`.
+    pub settings: Vec<String>,
+    /// The same for the configuration of a real system.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub lines_to_paste: Vec<String>,
+    /// Names the run and the incident.
+    pub title: String,
+    /// The events.
+    pub events: Vec<IncidentEvent>,
+    /// When `time_s` is zero.
+    #[serde(rename = "start")]
+    clock: Clock,
+    /// What relative times refer to, and its time.
+    #[serde(skip)]
+    reference: Option<(&'static str, Time)>,
+}
+
+/// An event, or a summary of several events.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub(crate) struct IncidentEvent {
+    /// The time; `None` for a summary.
+    #[serde(rename = "time_s")]
+    pub at: Option<Time>,
+    /// The description.
+    pub text: String,
+}
+
+/// How many intervals before the last heartbeat the events begin.
+const HEARTBEATS_BEFORE: u64 = 2;
+/// How many intervals before a crash the events begin. This shows how regular the heartbeats were.
+const HEARTBEATS_BEFORE_CRASH: u64 = 10;
+/// How many intervals before a relayed wrong opinion the events begin. A suspicion needs this time to spread.
+const HEARTBEATS_BEFORE_RELAYED: u64 = 40;
+/// How many intervals after an undetected crash the events end.
+const HEARTBEATS_AFTER_CRASH: u64 = 10;
+/// The maximum number of lines of events.
+const MAX_EVENT_LINES: usize = 60;
+
+impl<'a> Incident<'a> {
+    /// Selects the events that the explanation needs: all faults, the opinions about the subject, and the messages between
+    /// it and its observer.
+    pub(crate) fn event_filter(&self) -> EventFilter {
+        let relays_heartbeats = self.scenario.topology_properties().relays_heartbeats;
+        let (observer, subject, any_loss_matters) = match self.kind {
+            IncidentKind::WrongOpinion(WrongOpinion { pair, cause, .. }) => {
+                (Some(pair.observer), pair.subject, relays_heartbeats && *cause != Cause::ReportedByOther)
+            }
+            IncidentKind::Crash(crash) => (None, crash.node, false),
+        };
+        let selects = move |event: &Event| match event {
+            Event::Message { message, step } => {
+                let involves = |node| message.from == node || message.to == node;
+                // The subject may send its heartbeats to another monitor after such a message.
+                let is_role =
+                    message.kind == ROLE_MESSAGE && message.to == subject && *step == MessageStep::Received;
+                // The lost message may have contained a heartbeat of the subject.
+                let is_loss = any_loss_matters
+                    && step.is_failure()
+                    && (involves(subject) || observer.is_some_and(involves));
+                involves(subject) && observer.is_none_or(involves) || is_role || is_loss
+            }
+            Event::DeadlineSet { .. } => false,
+            _ => event.subject().is_none_or(|node| node == subject),
+        };
+        let TimeRange { from, until } = self.time_window();
+        EventFilter { from, until, max_events: usize::MAX, selects: Arc::new(selects) }
+    }
+
+    fn time_window(&self) -> TimeRange<Time> {
+        let interval = self.scenario.heartbeat_timing().interval;
+        let earlier = |time: Time, heartbeats| {
+            Time::from_nanos(time.nanos().saturating_sub(interval.times(heartbeats).nanos()))
+        };
+        match self.kind {
+            IncidentKind::WrongOpinion(wrong_opinion) => {
+                let origin = self.original_opinion().map_or(wrong_opinion, |(_, origin)| origin);
+                let from = match origin.last_heartbeat.or(wrong_opinion.last_heartbeat) {
+                    Some(heartbeat) => earlier(heartbeat.min(wrong_opinion.start), HEARTBEATS_BEFORE),
+                    None if wrong_opinion.cause == Cause::ReportedByOther => {
+                        earlier(origin.start, HEARTBEATS_BEFORE_RELAYED)
+                    }
+                    None => Time::ZERO,
+                };
+                let is_corrected = wrong_opinion.ending == WrongOpinionEnd::Corrected;
+                let after = if is_corrected { interval.times(HEARTBEATS_BEFORE) } else { Span::ZERO };
+                TimeRange { from, until: wrong_opinion.end.saturating_add(after) }
+            }
+            IncidentKind::Crash(crash) => {
+                let detected =
+                    [crash.first_detected, crash.declared, crash.majority_detected, crash.all_detected];
+                let last_detected = detected.into_iter().flatten().max();
+                let later = crash.at.saturating_add(interval.times(HEARTBEATS_AFTER_CRASH));
+                let until = last_detected.unwrap_or(crash.restarted.map_or(later, |back| back.min(later)));
+                TimeRange { from: earlier(crash.at, HEARTBEATS_BEFORE_CRASH), until }
+            }
+        }
+    }
+
+    /// The wrong opinion from which a relayed one comes, and its number: the last earlier one that was not relayed itself.
+    fn original_opinion(&self) -> Option<(usize, &'a WrongOpinion)> {
+        let IncidentKind::WrongOpinion(wrong_opinion) = self.kind else { return None };
+        if wrong_opinion.cause != Cause::ReportedByOther {
+            return None;
+        }
+        let others = self.outcome.wrong_opinions.iter().enumerate();
+        let origins = others.filter(|(_, other)| {
+            other.pair.subject == wrong_opinion.pair.subject
+                && other.cause != Cause::ReportedByOther
+                && other.start <= wrong_opinion.start
+        });
+        origins.max_by_key(|(_, other)| other.start).map(|(position, other)| (position + 1, other))
+    }
+
+    /// Whether the wrong opinion did not happen in another run with this outcome.
+    fn is_prevented_in(&self, outcome: &Outcome) -> bool {
+        let IncidentKind::WrongOpinion(wrong_opinion) = self.kind else { return true };
+        let known = outcome.wrong_opinions.len() < MAX_WRONG_OPINIONS
+            || outcome.wrong_opinions.last().is_some_and(|last| last.start > wrong_opinion.end);
+        let is_wrong = |other: &WrongOpinion| {
+            other.pair == wrong_opinion.pair
+                && other.start <= wrong_opinion.end
+                && other.end >= wrong_opinion.start
+        };
+        known && !outcome.wrong_opinions.iter().any(is_wrong)
+    }
+
+    /// Explains the incident with the recorded events. A setting is suggested only if `helps` confirms it.
+    pub(crate) fn explain(&self, event_log: &RecordedEvents, helps: SettingTest<'_>) -> IncidentReport {
+        match self.kind {
+            IncidentKind::WrongOpinion(wrong_opinion) => {
+                let Pair { observer, subject } = wrong_opinion.pair;
+                let context =
+                    IncidentContext::new(self, (Some(observer), subject), event_log, wrong_opinion.start);
+                wrong_opinion::explain_wrong_opinion(self, wrong_opinion, &context, helps)
+            }
+            IncidentKind::Crash(crash) => {
+                let observer = crash::first_observer(crash, event_log)
+                    .or_else(|| crash::crashed_observer(self.scenario, event_log));
+                let detected = crash.first_detected.unwrap_or(Time::NEVER);
+                let context = IncidentContext::new(self, (observer, crash.node), event_log, detected);
+                crash::explain_crash(self, crash, &context)
+            }
+        }
+    }
+
+    /// Names the scenario and the run.
+    fn run_label(&self) -> String {
+        let name = &self.scenario.name;
+        match self.scenario.replications {
+            1 => name.clone(),
+            _ => format!("{name}, run {}", self.run),
+        }
+    }
+}
+
+/// The data for an explanation.
+struct IncidentContext<'a> {
+    scenario: &'a Scenario,
+    clock: Clock,
+    observer: Option<NodeId>,
+    subject: NodeId,
+    /// The events that concern the observer, the subject, or the link between them.
+    events: Vec<&'a TimedEvent>,
+    /// How long faults, opinions and so on lasted; until [`Time::NEVER`] if their end is not recorded.
+    periods: Vec<Period>,
+    /// When the observer suspected the subject before it declared it dead.
+    suspected: Option<Time>,
+    /// The silence that led to the suspicion.
+    silence: Option<Silence>,
+}
+
+impl<'a> IncidentContext<'a> {
+    /// `declared` is when the observer declared the subject dead.
+    fn new(
+        incident: &Incident<'a>,
+        (observer, subject): (Option<NodeId>, NodeId),
+        event_log: &'a RecordedEvents,
+        declared: Time,
+    ) -> IncidentContext<'a> {
+        let scenario = incident.scenario;
+        let concerns = |event: &Event| match event {
+            Event::FaultStarted(fault) | Event::FaultEnded(fault) => {
+                concerns_pair(fault, observer, subject, scenario)
+            }
+            Event::ActionDelayed(node) | Event::ElectionRoleChanged { node, .. } => {
+                *node == subject || Some(*node) == observer
+            }
+            // Before a crash, the subject may have sent messages to many nodes.
+            Event::Message { message, .. } if matches!(incident.kind, IncidentKind::Crash(_)) => {
+                observer.is_none_or(|node| message.from == node || message.to == node)
+            }
+            _ => true,
+        };
+        let mut events: Vec<&TimedEvent> = event_log.all().filter(|logged| concerns(&logged.event)).collect();
+        let mut periods = event_log.periods(Time::NEVER);
+        periods.retain(|period| concerns(&period.event));
+        let suspicion = events.iter().rev().find_map(|logged| match logged.event {
+            Event::OpinionChanged(change)
+                if Some(change.pair.observer) == observer
+                    && change.opinion == Opinion::Suspected
+                    && logged.at <= declared =>
+            {
+                Some((logged.at, change.silence))
+            }
+            _ => None,
+        });
+        let silence = suspicion.and_then(|(_, silence)| silence);
+        // Only faults matter from the time before the observer last started to watch the subject.
+        let starts_watching = |logged: &&TimedEvent| {
+            silence.is_some_and(|silence| logged.at <= silence.since)
+                && matches!(logged.event, Event::WatchingStarted(pair) if Some(pair.observer) == observer)
+        };
+        let first = events.iter().rposition(starts_watching).unwrap_or(0);
+        let mut position = 0;
+        events.retain(|logged| {
+            position += 1;
+            position > first || matches!(logged.event, Event::FaultStarted(_) | Event::FaultEnded(_))
+        });
+        let suspected = suspicion.map(|(suspected, _)| suspected);
+        IncidentContext {
+            scenario,
+            clock: incident.clock,
+            observer,
+            subject,
+            events,
+            periods,
+            suspected,
+            silence,
+        }
+    }
+
+    fn name(&self, node: NodeId) -> String {
+        self.scenario.node_name(node)
+    }
+
+    fn subject(&self) -> String {
+        self.name(self.subject)
+    }
+
+    fn is_observer(&self, node: NodeId) -> bool {
+        Some(node) == self.observer
+    }
+
+    /// Whether the subject hangs at this time.
+    fn subject_hangs(&self, time: Time) -> bool {
+        let hang = self.last_fault(Some(self.subject), time, |effect| matches!(effect, FaultEffect::Hang));
+        hang.is_some_and(|hang| time <= hang.until)
+    }
+
+    /// Whether an action kills the subject at this time.
+    fn subject_is_killed(&self, time: Time) -> bool {
+        let crash =
+            self.last_fault(Some(self.subject), time, |effect| matches!(effect, FaultEffect::Crash { .. }));
+        crash.is_some_and(|crash| {
+            crash.from == time && matches!(&crash.event, Event::FaultStarted(fault) if fault.by_action)
+        })
+    }
+
+    /// The last fault that began before `time`, with this effect on `node`, or on the network.
+    fn last_fault(
+        &self,
+        node: Option<NodeId>,
+        time: Time,
+        has_effect: fn(&FaultEffect) -> bool,
+    ) -> Option<&Period> {
+        self.periods.iter().rfind(|period| {
+            let Event::FaultStarted(fault) = &period.event else { return false };
+            period.from <= time && has_effect(&fault.effect) && (node.is_none() || fault.node == node)
+        })
+    }
+}
+
+/// Whether a fault affects the observer, the subject, or the link between them.
+fn concerns_pair(
+    fault: &ActiveFault,
+    observer: Option<NodeId>,
+    subject: NodeId,
+    scenario: &Scenario,
+) -> bool {
+    let pair = [Some(subject), observer];
+    let contains = |ranges: &[std::ops::Range<u32>], node: Option<NodeId>| {
+        node.is_some_and(|node| ranges.iter().any(|range| range.contains(&node.0)))
+    };
+    match &fault.effect {
+        FaultEffect::Partition(partition) => {
+            let mut partitions = Partitions::default();
+            partitions.start(fault.id, partition, scenario.cluster(), fault.node);
+            observer.is_some_and(|node| partitions.blocks(node, subject) || partitions.blocks(subject, node))
+        }
+        FaultEffect::Degradation(degradation) => match &degradation.links {
+            DegradedLinks::ToAndFrom(nodes) if nodes.is_empty() => pair.contains(&fault.node),
+            DegradedLinks::ToAndFrom(nodes) => pair.into_iter().any(|node| contains(nodes, node)),
+            DegradedLinks::Between(from, to) => {
+                contains(from, pair[0]) && contains(to, pair[1])
+                    || contains(from, pair[1]) && contains(to, pair[0])
+            }
+        },
+        _ => pair.contains(&fault.node),
+    }
+}
+
+impl IncidentReport {
+    /// The report.
+    pub(crate) fn to_report(&self) -> Report {
+        let mut blocks: Vec<Block> = self.explanation.iter().cloned().map(Block::Paragraph).collect();
+        if !self.settings.is_empty() {
+            blocks.push(Block::Lines(format!("Try: --set {}", self.settings.join("\n or: --set "))));
+        }
+        if !self.lines_to_paste.is_empty() {
+            blocks.push(Block::Lines(self.lines_to_paste.join("\n")));
+        }
+        blocks.push(Block::Paragraph(self.title.clone()));
+        blocks.extend((!self.events.is_empty()).then(|| Block::Table(self.events_table())));
+        let question = "What happened, and why?".to_owned();
+        Report { question, answer: self.answer.clone(), ..Report::of_blocks(blocks) }.with_object(self)
+    }
+
+    fn events_table(&self) -> ReportTable {
+        let row = |[time, relative]: [String; 2], text: &str| match self.reference {
+            Some(_) => vec![time, relative, text.to_owned()],
+            None => vec![time, text.to_owned()],
+        };
+        let headings = ["time", self.reference.map_or("", |(name, _)| name)].map(|name| format!("#{name}"));
+        let rows = self.events.iter().map(|event| row(self.time_cells(event.at), &event.text));
+        ReportTable { ends_in_sentences: true, ..ReportTable::new(&row(headings, ""), rows.collect()) }
+    }
+
+    /// The time of an event, and the time relative to the reference.
+    fn time_cells(&self, at: Option<Time>) -> [String; 2] {
+        let Some(at) = at else { return ["…".to_owned(), String::new()] };
+        let relative = self.reference.map(|(_, reference)| {
+            // Adding zero turns -0.000 into +0.000.
+            let milliseconds = ((at.seconds() - reference.seconds()) * 1e3).round() + 0.0;
+            format!("{:+.3} s", milliseconds / 1e3)
+        });
+        [self.clock.format(at), relative.unwrap_or_default()]
+    }
+}
+
+/// The time by the wall clock at which a run starts, if it replays real events.
+#[derive(Clone, Copy, Debug, Default, Serialize)]
+pub(crate) struct Clock(pub Option<Timestamp>);
+
+impl Clock {
+    /// `12.345 s`, or `03:02:12.345` by the wall clock.
+    fn format(self, time: Time) -> String {
+        let Some(start) = self.0 else { return format!("{:.3} s", time.seconds()) };
+        let rounded = start.plus(time.seconds() + 0.0005);
+        format!("{}.{:03}", rounded.time_of_day(), (rounded.unix.fract() * 1e3) as u32)
+    }
+}
+
+/// `420.8 ms`.
+fn format_duration(span: Span) -> String {
+    crate::base::units::numbers::format_seconds(span.seconds())
+}
+
+/// `1 heartbeat`, `3 heartbeats`.
+fn count_text(number: u32, what: &str) -> String {
+    if number == 1 { format!("1 {what}") } else { format!("{number} {what}s") }
+}

@@ -1,0 +1,363 @@
+//! Explains a crash: how long each step took until the crash was detected.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use super::repetitions::collapse;
+use super::{Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, event_lines, format_duration};
+use crate::base::units::range::TimeRange;
+use crate::base::units::time::{Span, Time};
+use crate::engine::event_log::{Event, MessageStep, RecordedEvents, Silence};
+use crate::engine::monitoring::CheckSchedule;
+use crate::engine::outcome::run_outcome::CrashRecord;
+use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{FaultEffect, Opinion};
+use crate::model::scenario::Scenario;
+
+/// The observer that first detected the crash. If none did, the node that received most messages from it before.
+pub(super) fn first_observer(crash: &CrashRecord, event_log: &RecordedEvents) -> Option<NodeId> {
+    let first = event_log.events.iter().find_map(|logged| match logged.event {
+        Event::OpinionChanged(change) if change.opinion == Opinion::Dead => {
+            Some(change.pair.observer).filter(|_| Some(logged.at) == crash.first_detected)
+        }
+        _ => None,
+    });
+    first.or_else(|| {
+        let mut received: BTreeMap<NodeId, usize> = BTreeMap::new();
+        for logged in &event_log.events {
+            if let Event::Message { message, step: MessageStep::Received } = logged.event
+                && message.from == crash.node
+            {
+                *received.entry(message.to).or_default() += 1;
+            }
+        }
+        received.into_iter().max_by_key(|(node, times)| (*times, Reverse(*node))).map(|(node, _)| node)
+    })
+}
+
+/// The last monitor or coordinator that crashed. It may be the reason why no node received any message.
+pub(super) fn crashed_observer(scenario: &Scenario, event_log: &RecordedEvents) -> Option<NodeId> {
+    let crashed = event_log.all().filter_map(|logged| match &logged.event {
+        Event::FaultStarted(fault) if is_crash(&fault.effect) => fault.node,
+        _ => None,
+    });
+    crashed.filter(|node| node.0 >= scenario.cluster().members).last()
+}
+
+fn is_crash(effect: &FaultEffect) -> bool {
+    matches!(effect, FaultEffect::Crash { .. })
+}
+
+/// Creates the report of a crash.
+pub(super) fn explain_crash(
+    incident: &Incident<'_>,
+    crash: &CrashRecord,
+    context: &IncidentContext<'_>,
+) -> IncidentReport {
+    let total = incident.outcome.crashes.len();
+    let hangs = context.subject_hangs(crash.at);
+    let (failed, recovered) =
+        if hangs { ("began to hang", "worked again") } else { ("crashed", "restarted") };
+    let result = match (crash.declared, crash.restarted) {
+        (Some(detected), _) if detected > crash.at => {
+            format!("It was detected {} later.", format_duration(detected - crash.at))
+        }
+        (Some(_), _) => "It had already been declared dead, wrongly.".to_owned(),
+        (None, Some(restarted)) => {
+            format!("It {recovered} {} later without being detected.", format_duration(restarted - crash.at))
+        }
+        (None, None) => format!(
+            "It was still undetected when the run ended {} later.",
+            format_duration(incident.outcome.end - crash.at)
+        ),
+    };
+    IncidentReport {
+        answer: format!("{} {failed} at {}. {result}", context.subject(), context.clock.format(crash.at)),
+        title: format!("{}: crash {} of {total}", incident.run_label(), incident.number),
+        events: collapse(&event_lines::event_lines(context), MAX_EVENT_LINES, context.clock),
+        explanation: CrashExplanation { crash, context }.conclusion(),
+        settings: Vec::new(),
+        lines_to_paste: Vec::new(),
+        clock: context.clock,
+        reference: Some(("crash", crash.at)),
+    }
+}
+
+/// Explains how long the detection of a crash took.
+struct CrashExplanation<'s, 'a> {
+    crash: &'s CrashRecord,
+    context: &'s IncidentContext<'a>,
+}
+
+/// The steps between a crash and its detection by all observers.
+struct DetectionSteps {
+    steps: Vec<DetectionStep>,
+    /// The end of the last step.
+    until: Time,
+    /// The pauses of the observer, and its name.
+    pauses: Vec<TimeRange<Time>>,
+    observer: String,
+}
+
+/// A step, such as `until the timeout expired`.
+struct DetectionStep {
+    duration: Span,
+    name: String,
+    /// What would shorten it.
+    advice: String,
+}
+
+impl DetectionSteps {
+    /// Adds a step that ends at `until`.
+    fn add(&mut self, until: Time, name: &str, advice: &str) {
+        let duration = until.max(self.until) - self.until;
+        self.until = self.until.max(until);
+        match self.steps.iter_mut().find(|step| step.name == name) {
+            _ if duration == Span::ZERO => (),
+            Some(step) => step.duration += duration,
+            None => {
+                self.steps.push(DetectionStep { duration, name: name.to_owned(), advice: advice.to_owned() });
+            }
+        }
+    }
+
+    /// Adds a step that needs an action of the observer. Pauses of the observer become a step of their own.
+    fn add_with_pauses(&mut self, until: Time, name: &str, advice: &str) {
+        for TimeRange { from: start, until: end } in self.pauses.clone() {
+            if end > self.until && start < until {
+                self.add(start, name, advice);
+                let observer = self.observer.clone();
+                self.add(
+                    end.min(until),
+                    &format!("while {observer} was paused"),
+                    &format!("Most of it was a pause of {observer}. Only a shorter pause would help."),
+                );
+            }
+        }
+        self.add(until, name, advice);
+    }
+}
+
+impl CrashExplanation<'_, '_> {
+    fn conclusion(&self) -> Vec<String> {
+        let CrashRecord { at, declared, .. } = *self.crash;
+        let subject = self.context.subject();
+        let detected = self.crash.first_detected.filter(|_| declared.is_some_and(|declared| declared > at));
+        let Some(first) = detected else { return vec![self.undetected_text()] };
+        let mut conclusion = Vec::new();
+        if first <= at {
+            conclusion.push(format!(
+                "When {subject} crashed, some observers already considered it dead, wrongly, but the cluster did not."
+            ));
+        }
+        let steps = self.steps(first).steps;
+        let mut verb = "passed ";
+        let texts = steps.iter().map(|step| {
+            format!("{} {}{}", format_duration(step.duration), std::mem::take(&mut verb), step.name)
+        });
+        let texts: Vec<String> = texts.collect();
+        conclusion.push(format!("After the crash, {}.", texts.join(", then ")));
+        conclusion.extend(steps.into_iter().max_by_key(|step| step.duration).map(|step| step.advice));
+        conclusion
+    }
+
+    fn undetected_text(&self) -> String {
+        let (crash, scenario) = (self.crash, self.context.scenario);
+        let subject = self.context.subject();
+        if crash.already_declared && crash.declared.is_some() {
+            return format!(
+                "{subject} had already been declared dead, wrongly, so there was nothing to detect."
+            );
+        }
+        if let Some(first) = crash.first_detected {
+            return format!(
+                "An observer considered {subject} dead after {}, but the cluster never declared it dead.",
+                format_duration(first - crash.at)
+            );
+        }
+        if let Some(observer) = self.context.observer
+            && let Some(down) = self.context.last_fault(Some(observer), Time::NEVER, is_crash)
+            && down.until > crash.at
+        {
+            return format!(
+                "Its observer {} crashed at {}. Another observer, such as a standby monitor, would help.",
+                self.context.name(observer),
+                self.context.clock.format(down.from)
+            );
+        }
+        if self.context.subject_hangs(crash.at)
+            && scenario.topology_properties().application_message.is_none()
+        {
+            return format!(
+                "The heartbeats of {subject} continue while it hangs. Only a deep check finds it: the topology \"pull\" \
+                 with answered_by = \"application\"."
+            );
+        }
+        let timeout = scenario.detector_silence().filter(|_| !scenario.detector.is_disabled());
+        let timeout = timeout.map_or(String::new(), |silence| format!(" The timeout is {}.", silence.max));
+        match crash.restarted {
+            Some(restarted) => format!(
+                "{subject} was down for {}, which is too short to be detected.{timeout}",
+                format_duration(restarted - crash.at)
+            ),
+            None => format!("The run ended before the crash was detected.{timeout} Use a longer run."),
+        }
+    }
+
+    /// All steps. `first` is when the first observer declared the node dead.
+    fn steps(&self, first: Time) -> DetectionSteps {
+        let CrashRecord { at, declared, majority_detected, all_detected, .. } = *self.crash;
+        let context = self.context;
+        let observer = context.observer.map_or("the observer".to_owned(), |node| context.name(node));
+        let pauses = context.periods.iter().filter(|period| {
+            matches!(&period.event, Event::FaultStarted(fault)
+                if fault.node == context.observer && matches!(fault.effect, FaultEffect::Pause(_)))
+        });
+        let pauses = pauses.map(|period| TimeRange { from: period.from, until: period.until }).collect();
+        let mut steps = DetectionSteps { steps: Vec::new(), until: at, pauses, observer };
+        if let Some(withdrawn) =
+            self.last_event(declared.unwrap_or(first), |event| matches!(event, Event::DeclaredAlive(_)))
+        {
+            steps.add(
+                withdrawn,
+                "until an earlier verdict was withdrawn",
+                "Most of it passed before an earlier verdict was withdrawn.",
+            );
+        }
+        let starts_watching = |event: &Event| matches!(event, Event::WatchingStarted(pair) if context.is_observer(pair.observer));
+        if let Some(started) = self.last_event(first, starts_watching) {
+            let name = format!("until {} started to watch it", steps.observer);
+            steps.add(started, &name, "Most of it passed before its observer started to watch it.");
+        }
+        match (context.suspected.filter(|suspected| *suspected >= at), context.silence) {
+            (Some(suspected), Some(silence)) => {
+                self.add_detector_steps(&mut steps, suspected, silence, first)
+            }
+            _ => self.add_protocol_steps(&mut steps, first),
+        }
+        let dissemination =
+            "Most of it was the dissemination. Faster messages, or messages to more nodes, would help.";
+        if let Some(declared) = declared {
+            let advice = if first > at {
+                "Most of it was the agreement between observers. A smaller quorum, or fewer steps between the \
+                 observers and the node that decides, would help."
+            } else {
+                "Most of it passed before the node that decides for the cluster declared it dead."
+            };
+            steps.add(declared, "until it was declared dead for the cluster", advice);
+        }
+        if let Some(majority) = majority_detected {
+            steps.add(majority, "until a majority of observers had detected it", dissemination);
+        }
+        if let Some(all) = all_detected {
+            steps.add(all, "until all observers had detected it", dissemination);
+        }
+        steps
+    }
+
+    /// When the last event of this kind happened between the crash and `until`.
+    fn last_event(&self, until: Time, is_wanted: impl Fn(&Event) -> bool) -> Option<Time> {
+        let mut events = self.context.events.iter().rev();
+        events
+            .find(|logged| logged.at > self.crash.at && logged.at < until && is_wanted(&logged.event))
+            .map(|logged| logged.at)
+    }
+
+    /// Adds the steps until a detector declared the node dead.
+    fn add_detector_steps(
+        &self,
+        steps: &mut DetectionSteps,
+        suspected: Time,
+        Silence { since, deadline }: Silence,
+        declared: Time,
+    ) {
+        let scenario = self.context.scenario;
+        let expired = if suspected > deadline.just_after() { deadline } else { suspected };
+        let (name, advice) = ("until the timeout expired", self.timeout_advice());
+        // A timeout also runs during a pause, unless the observer sends probes or has a pause guard.
+        let stops_during_pause = since >= deadline
+            || scenario.verdict.policy.is_some_and(|policy| policy.local_pause_guard.is_some());
+        if !stops_during_pause {
+            // The observer handled earlier messages only after the pause, and its timeout started then.
+            steps.add_with_pauses(since.min(expired), name, &advice);
+            steps.add(expired, name, &advice);
+        }
+        steps.add_with_pauses(expired, name, &advice);
+        let advice = match scenario.detector.check {
+            CheckSchedule::Timer => "Most of it passed before the next check.",
+            CheckSchedule::Scan { .. } | CheckSchedule::Grid(_) => {
+                "Most of it passed before the next periodic check. More frequent checks or check = \"timer\" would help."
+            }
+        };
+        steps.add_with_pauses(suspected, "until the next check", advice);
+        let delayed = self.last_event(
+            declared,
+            |event| matches!(event, Event::VerdictDelayed(pair) if self.context.is_observer(pair.observer)),
+        );
+        steps.add(
+            delayed.unwrap_or(declared),
+            "while it was only suspected",
+            "Most of it was the confirmation. A shorter confirm_after would help, but leaves less time for a late heartbeat.",
+        );
+        steps.add(
+            declared,
+            "while the verdict was delayed by verdict.limit",
+            "Most of it was the delay by verdict.limit. A higher rate would help, but limits false positives less.",
+        );
+    }
+
+    /// Adds the steps until a protocol with its own failure detection declared the node dead.
+    fn add_protocol_steps(&self, steps: &mut DetectionSteps, declared: Time) {
+        let suspected = self.context.events.iter().find(|logged| {
+            (self.crash.at..declared).contains(&logged.at)
+                && matches!(logged.event, Event::OpinionChanged(change) if change.opinion == Opinion::Suspected)
+        });
+        if let Some(suspected) = suspected {
+            steps.add_with_pauses(
+                suspected.at,
+                "until an observer suspected it",
+                "Most of it passed before a probe failed. A shorter interval or a shorter probe timeout would help.",
+            );
+            steps.add(
+                declared,
+                "while it was only suspected",
+                "Most of it was the suspicion. A shorter one would help, but leaves less time to refute it.",
+            );
+        }
+        steps.add_with_pauses(
+            declared,
+            "until the first observer declared it dead",
+            "Most of it passed before the first observer declared it dead. A shorter timeout would help.",
+        );
+    }
+
+    /// Says what a shorter timeout would save, and which timeout would have been too short for the heartbeats before the
+    /// crash.
+    fn timeout_advice(&self) -> String {
+        let context = self.context;
+        let interval = context.scenario.heartbeat_timing().interval;
+        let setting = context.scenario.detector.kind.implementation().to_detect_sooner(interval);
+        let arrivals: Vec<Time> = context
+            .events
+            .iter()
+            .filter(|logged| {
+                logged.at <= self.crash.at
+                    && matches!(logged.event, Event::Message { message, step: MessageStep::Received }
+                        if message.from == context.subject && context.is_observer(message.to))
+            })
+            .map(|logged| logged.at)
+            .collect();
+        let longest_gap = arrivals.windows(2).map(|pair| pair[1] - pair[0]).max();
+        match (longest_gap, context.observer) {
+            (Some(gap), Some(observer)) => format!(
+                "Most of it was the timeout: {setting}. The longest gap between the last {} messages that {} received from \
+                 {} was {}, and a timeout shorter than that causes wrong opinions.",
+                arrivals.len(),
+                context.name(observer),
+                context.subject(),
+                format_duration(gap),
+            ),
+            _ => format!("Most of it was the timeout: {setting}, but causes more wrong opinions."),
+        }
+    }
+}

@@ -1,0 +1,304 @@
+//! Describes the recorded events, one line each.
+
+use std::collections::BTreeSet;
+
+use super::repetitions::EventLine;
+use super::{IncidentContext, format_duration};
+use crate::answers::timeline::degradation_text;
+use crate::base::units::numbers::format_number;
+use crate::base::units::time::Time;
+use crate::engine::event_log::{
+    ActiveFault, Event, MessageInfo, MessageStep, OpinionChange, ROLE_MESSAGE, Silence,
+};
+use crate::engine::protocol::cluster::{NodeId, Pair};
+use crate::engine::protocol::{ElectionRole, FaultEffect, Opinion, PauseScope};
+
+/// The lines for all events.
+pub(super) fn event_lines(context: &IncidentContext<'_>) -> Vec<EventLine> {
+    let mut describer = EventDescriber { context, described: BTreeSet::new() };
+    (0..context.events.len()).filter_map(|position| describer.line(position)).collect()
+}
+
+/// Converts events to lines.
+struct EventDescriber<'s, 'a> {
+    context: &'s IncidentContext<'a>,
+    /// The events that an earlier line already describes.
+    described: BTreeSet<usize>,
+}
+
+impl EventDescriber<'_, '_> {
+    fn line(&mut self, position: usize) -> Option<EventLine> {
+        if self.described.contains(&position) {
+            return None;
+        }
+        let context = self.context;
+        let (at, event) = (context.events[position].at, &context.events[position].event);
+        let name = |node: NodeId| context.name(node);
+        let subject = context.subject();
+        // Lines about other observers can be collapsed.
+        let of_observer = |observer: NodeId, text: String| {
+            let group = if context.is_observer(observer) { "" } else { "event at another observer" };
+            (group, format!("{} {text}", name(observer)))
+        };
+        let (group, text) = match event {
+            Event::Message { message, step } => return self.message(position, message, *step),
+            Event::DeadlineSet { .. } => return None,
+            Event::ActionDelayed(node) => {
+                ("delayed action", format!("{} cannot act, because it is paused", name(*node)))
+            }
+            Event::FaultStarted(fault) => ("", self.fault(fault, true)),
+            Event::FaultEnded(fault) => ("", self.fault(fault, false)),
+            Event::WatchingStarted(pair) => of_observer(pair.observer, format!("starts to watch {subject}")),
+            Event::WatchingEnded(pair) => of_observer(pair.observer, format!("stops watching {subject}")),
+            Event::ConnectionClosed(pair) => {
+                of_observer(pair.observer, format!("learns that its connection to {subject} is closed"))
+            }
+            Event::OpinionChanged(change) => return Some(self.opinion(position, change)),
+            Event::VerdictDelayed(pair) => of_observer(
+                pair.observer,
+                format!("must wait before it declares {subject} dead, because of verdict.limit"),
+            ),
+            Event::HeartbeatReceived { pair, sent } => {
+                let mut now = context.events[..position].iter().rev().take_while(|logged| logged.at == at);
+                let is_direct = now.any(|logged| {
+                    matches!(logged.event, Event::Message { message, step: MessageStep::Received }
+                        if message.from == pair.subject && message.to == pair.observer)
+                });
+                if is_direct || !context.is_observer(pair.observer) {
+                    return None;
+                }
+                let text = format!("learns that {subject} was alive at {}", context.clock.format(*sent));
+                ("heartbeat through another node", format!("{} {text}", name(pair.observer)))
+            }
+            Event::DeclaredDead(pair) => {
+                of_observer(pair.observer, format!("declares {subject} dead for the cluster"))
+            }
+            Event::DeclaredAlive(pair) => {
+                of_observer(pair.observer, format!("declares {subject} alive again for the cluster"))
+            }
+            Event::ElectionRoleChanged { node, role } => {
+                let action = match role {
+                    ElectionRole::Leader => "becomes leader",
+                    ElectionRole::Candidate => "starts an election",
+                    ElectionRole::Follower => "becomes follower",
+                };
+                ("change of role", format!("{} {action}", name(*node)))
+            }
+        };
+        Some(EventLine { at, group, key: format!("{:?}", std::mem::discriminant(event)), text })
+    }
+
+    fn message(&mut self, position: usize, message: &MessageInfo, step: MessageStep) -> Option<EventLine> {
+        let context = self.context;
+        let at = context.events[position].at;
+        let [from, to] = [message.from, message.to].map(|node| context.name(node));
+        if is_role_of_other(context, message, step) {
+            let text = format!("{to} learns from {from} which monitor is active");
+            return Some(EventLine { at, group: "change of role", key: from, text });
+        }
+        let involves = |node| message.from == node || message.to == node;
+        let is_between = involves(context.subject) && context.observer.is_none_or(involves);
+        let channels = &context.scenario.network.channels;
+        let channel = channels.get(usize::from(message.channel)).filter(|_| channels.len() > 1);
+        let over = channel.map_or(String::new(), |channel| format!(" over {}", channel.name));
+        let kind = kind_text(message.kind);
+        let hangs = message.to == context.subject && context.subject_hangs(at);
+        let (step, text) = if step == MessageStep::Sent {
+            // The result of sending is part of the same line, unless something important happens in between.
+            let sending = format!("{from} sends {} to {to}{over}", with_article(message.kind));
+            match self.result_of_sending(position, message) {
+                None => (step, sending),
+                Some((arrived, MessageStep::Received)) => {
+                    let latency = format_duration(arrived - at);
+                    (MessageStep::Received, format!("{sending}; it arrives {latency} later"))
+                }
+                Some((_, result)) => (result, format!("{sending}: it {}", step_text(result, &to, hangs))),
+            }
+        } else {
+            let sent = context.clock.format(message.sent);
+            (step, format!("the {kind} of {sent} from {from}{over} {}", step_text(step, &to, hangs)))
+        };
+        let key = if is_between {
+            format!("{step:?} {kind} {from} {to}{over}")
+        } else {
+            format!("{step:?} {kind}")
+        };
+        Some(EventLine { at, group: group_of(step), key, text })
+    }
+
+    /// The next event of a message that is sent now, if the observer does not change its opinion and no fault starts or
+    /// ends before it.
+    fn result_of_sending(&mut self, position: usize, sent: &MessageInfo) -> Option<(Time, MessageStep)> {
+        for (next, logged) in self.context.events.iter().enumerate().skip(position + 1) {
+            match &logged.event {
+                Event::Message { message, step } if message == sent && !self.described.contains(&next) => {
+                    self.described.insert(next);
+                    return Some((logged.at, *step));
+                }
+                Event::OpinionChanged(change) if self.context.is_observer(change.pair.observer) => {
+                    return None;
+                }
+                Event::FaultStarted(_) | Event::FaultEnded(_) => return None,
+                _ => (),
+            }
+        }
+        None
+    }
+
+    /// Describes a new opinion, together with what the observer concludes from it at the same time.
+    fn opinion(&mut self, position: usize, change: &OpinionChange) -> EventLine {
+        let context = self.context;
+        let at = context.events[position].at;
+        let observer = change.pair.observer;
+        let (who, subject) = (context.name(observer), context.subject());
+        let (mut opinion, mut is_for_cluster) = (change.opinion, "");
+        for (next, logged) in context.events.iter().enumerate().skip(position + 1) {
+            if logged.at != at {
+                break;
+            }
+            match logged.event {
+                Event::OpinionChanged(OpinionChange { pair, opinion: Opinion::Dead, .. })
+                    if pair.observer == observer =>
+                {
+                    opinion = Opinion::Dead;
+                }
+                Event::DeclaredDead(Pair { observer: same, .. }) if same == observer => {
+                    is_for_cluster = " for the cluster";
+                }
+                _ => continue,
+            }
+            self.described.insert(next);
+        }
+        let action = match opinion {
+            Opinion::Trusted => format!("trusts {subject} again"),
+            Opinion::Suspected => format!("suspects {subject}"),
+            Opinion::Dead if change.reported_by.is_some() && is_for_cluster.is_empty() => {
+                format!("considers {subject} dead")
+            }
+            Opinion::Dead => format!("declares {subject} dead{is_for_cluster}"),
+        };
+        let text = match (change.silence, change.reported_by) {
+            (Some(silence), _) => format!("{who} {action}, because {}", self.silence_text(silence, at)),
+            (None, Some(node)) => format!("{who} {action}, because {} reported it", context.name(node)),
+            (None, None) => format!("{who} {action}"),
+        };
+        let group = if context.is_observer(observer) { "" } else { "opinion of another observer" };
+        EventLine { at, group, key: format!("{opinion:?} {}", change.reported_by.is_some()), text }
+    }
+
+    /// Why a detector suspects the subject.
+    fn silence_text(&self, Silence { since, deadline }: Silence, now: Time) -> String {
+        if self.context.scenario.detector.kind.implementation().counts_probes() || since >= deadline {
+            return "it missed too many replies".to_owned();
+        }
+        let [silent, timeout] = [now, deadline].map(|end| format_duration(end.max(since) - since));
+        if silent == timeout {
+            format!("it received no heartbeat for more than {timeout}")
+        } else {
+            format!("it received no heartbeat for {silent}, and the timeout is {timeout}")
+        }
+    }
+
+    fn fault(&self, fault: &ActiveFault, starts: bool) -> String {
+        let context = self.context;
+        let node = fault.node.map(|node| context.name(node)).unwrap_or_default();
+        let link = format!(
+            "between {} and {}",
+            context.observer.map_or("other nodes".to_owned(), |observer| context.name(observer)),
+            context.subject()
+        );
+        match (&fault.effect, starts) {
+            (FaultEffect::Crash { .. }, true) if fault.by_action => format!("an action kills {node}"),
+            (FaultEffect::Crash { .. }, true) => format!("{node} crashes"),
+            (FaultEffect::Crash { .. }, false) => format!("{node} restarts"),
+            (FaultEffect::Hang, true) => format!("{node} hangs"),
+            (FaultEffect::Hang, false) => format!("{node} works again"),
+            (FaultEffect::Pause(pause), _) => {
+                let is_application = pause.scope == PauseScope::Application;
+                let who = if is_application { format!("the application of {node}") } else { node };
+                format!("{who} {}", if starts { "is paused" } else { "resumes" })
+            }
+            (FaultEffect::SlowProcessing(_), true) => format!("{node} becomes slow"),
+            (FaultEffect::SlowProcessing(_), false) => format!("{node} is no longer slow"),
+            (FaultEffect::ClockDrift { ppm }, true) => {
+                let direction = if *ppm < 0.0 { "slow" } else { "fast" };
+                format!("the clock of {node} starts to run {} ppm {direction}", format_number(ppm.abs()))
+            }
+            (FaultEffect::ClockDrift { .. }, false) => format!("the clock of {node} is correct again"),
+            (FaultEffect::Partition(_), true) => format!("a partition {link} starts"),
+            (FaultEffect::Partition(_), false) => format!("the partition {link} ends"),
+            (FaultEffect::Degradation(degradation), true) => {
+                format!("the links {link} {}", degradation_text(degradation))
+            }
+            (FaultEffect::Degradation(_), false) => format!("the links {link} are normal again"),
+        }
+    }
+}
+
+/// Whether the subject learns from this message that another node is the active monitor.
+pub(super) fn is_role_of_other(
+    context: &IncidentContext<'_>,
+    message: &MessageInfo,
+    step: MessageStep,
+) -> bool {
+    message.kind == ROLE_MESSAGE
+        && step == MessageStep::Received
+        && message.to == context.subject
+        && context.observer.is_some_and(|observer| observer != message.from)
+}
+
+/// What happens to a message, as the rest of a sentence about it.
+fn step_text(step: MessageStep, to: &str, hangs: bool) -> String {
+    match step {
+        MessageStep::Sent => "is sent".to_owned(),
+        MessageStep::Copied => "is duplicated by the network".to_owned(),
+        MessageStep::SentAgain => "is sent again".to_owned(),
+        MessageStep::Lost => "is lost".to_owned(),
+        MessageStep::Blocked => "is blocked by a partition".to_owned(),
+        MessageStep::AttemptLost => "is lost, and TCP will send it again".to_owned(),
+        MessageStep::AttemptBlocked => "is blocked by a partition, and TCP will send it again".to_owned(),
+        MessageStep::ConnectionStalled => "must wait, because its connection is stalled".to_owned(),
+        MessageStep::ConnectionClosed => "is dropped, because its connection is closed".to_owned(),
+        MessageStep::ReceiverPaused if hangs => format!("must wait, because {to} hangs"),
+        MessageStep::ReceiverPaused => format!("must wait, because {to} is paused"),
+        MessageStep::ReceiveBufferFull => {
+            format!("is dropped, because {to} is paused and its receive buffer is full")
+        }
+        MessageStep::Queued => format!("must wait in the queue of {to}"),
+        MessageStep::QueueFull => format!("is dropped, because the queue of {to} is full"),
+        MessageStep::ReceiverDown | MessageStep::DiscardedUnread => format!("is lost, because {to} is down"),
+        MessageStep::ConnectionRefused => format!("is refused, because {to} is down"),
+        MessageStep::Received => format!("reaches {to}"),
+    }
+}
+
+/// What a message counts as in a summary.
+fn group_of(step: MessageStep) -> &'static str {
+    match step {
+        MessageStep::Sent | MessageStep::SentAgain => "sent message",
+        MessageStep::Copied => "duplicated message",
+        MessageStep::Lost | MessageStep::AttemptLost => "lost message",
+        MessageStep::Blocked | MessageStep::AttemptBlocked => "blocked message",
+        MessageStep::ReceiverPaused | MessageStep::Queued | MessageStep::ConnectionStalled => {
+            "queued message"
+        }
+        MessageStep::ReceiveBufferFull | MessageStep::QueueFull | MessageStep::ConnectionClosed => {
+            "dropped message"
+        }
+        MessageStep::ReceiverDown | MessageStep::DiscardedUnread | MessageStep::ConnectionRefused => {
+            "undeliverable message"
+        }
+        MessageStep::Received => "delivered message",
+    }
+}
+
+/// The name of a message kind in a sentence.
+pub(super) fn kind_text(kind: &str) -> String {
+    kind.replace('_', " ")
+}
+
+/// `a heartbeat`, `an offer`.
+fn with_article(kind: &str) -> String {
+    let article = if kind.starts_with(['a', 'e', 'i', 'o', 'u']) { "an" } else { "a" };
+    format!("{article} {}", kind_text(kind))
+}

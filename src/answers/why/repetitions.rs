@@ -1,0 +1,134 @@
+//! Collapses repeated events into one line.
+
+use std::collections::BTreeMap;
+
+use super::{Clock, IncidentEvent};
+use crate::base::units::time::Time;
+
+/// A line about an event, before repetitions are collapsed.
+#[derive(Clone, Debug)]
+pub(super) struct EventLine {
+    pub(super) at: Time,
+    /// What the event counts as in a summary, such as `lost message`. Empty if the line must not be collapsed.
+    pub(super) group: &'static str,
+    /// Lines of the same group with the same key count as repetitions.
+    pub(super) key: String,
+    pub(super) text: String,
+}
+
+/// The maximum number of lines in a repeated pattern.
+const MAX_PATTERN_LENGTH: usize = 4;
+/// The minimum number of repetitions to collapse a pattern.
+const MIN_REPETITIONS: usize = 4;
+
+/// Collapses repeated patterns. If more than `max_lines` lines remain, collapses all lines between the important ones
+/// instead, and then leaves out lines in the middle.
+pub(super) fn collapse(lines: &[EventLine], max_lines: usize, clock: Clock) -> Vec<IncidentEvent> {
+    let mut collapsed = collapse_patterns(lines, clock);
+    if collapsed.len() > max_lines {
+        collapsed = collapse_unimportant(lines, clock);
+    }
+    if collapsed.len() > max_lines {
+        let omitted = collapsed.len() - max_lines + 1;
+        let summary = IncidentEvent { at: None, text: format!("{omitted} lines are left out") };
+        collapsed.splice(max_lines / 2..max_lines / 2 + omitted, [summary]);
+    }
+    collapsed
+}
+
+fn event(line: &EventLine) -> IncidentEvent {
+    IncidentEvent { at: Some(line.at), text: line.text.clone() }
+}
+
+fn collapse_patterns(lines: &[EventLine], clock: Clock) -> Vec<IncidentEvent> {
+    let mut collapsed = Vec::new();
+    let mut rest = lines;
+    while !rest.is_empty() {
+        let pattern = (1..=MAX_PATTERN_LENGTH)
+            .map(|length| (length, repetitions(rest, length)))
+            .find(|(_, repetitions)| *repetitions >= MIN_REPETITIONS);
+        let (length, repetitions) = pattern.unwrap_or((1, 1));
+        let (repeated, after) = rest.split_at(length * repetitions);
+        collapsed.extend(repeated[..length].iter().map(event));
+        if repetitions > 1 {
+            let until = clock.format(repeated[repeated.len() - 1].at);
+            let text = match length {
+                1 => format!("and {} more like this, until {until}", repetitions - 1),
+                _ => format!("and the same {} more times, until {until}", repetitions - 1),
+            };
+            collapsed.push(IncidentEvent { at: None, text });
+        }
+        rest = after;
+    }
+    collapsed
+}
+
+/// How often the first `length` lines follow each other.
+fn repetitions(lines: &[EventLine], length: usize) -> usize {
+    let keys = |lines: &[EventLine]| -> Vec<(&str, String)> {
+        lines.iter().map(|line| (line.group, line.key.clone())).collect()
+    };
+    match lines.get(..length) {
+        Some(pattern) if pattern.iter().all(|line| !line.group.is_empty()) => {
+            lines.chunks_exact(length).take_while(|chunk| keys(chunk) == keys(pattern)).count()
+        }
+        _ => 0,
+    }
+}
+
+/// Replaces all lines between two important ones by their number in each group.
+fn collapse_unimportant(lines: &[EventLine], clock: Clock) -> Vec<IncidentEvent> {
+    let is_important = |line: &EventLine| line.group.is_empty();
+    let mut collapsed = Vec::new();
+    for chunk in lines.chunk_by(|one, next| is_important(one) == is_important(next)) {
+        if is_important(&chunk[0]) || chunk.len() == 1 {
+            collapsed.extend(chunk.iter().map(event));
+            continue;
+        }
+        let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+        chunk.iter().for_each(|line| *counts.entry(line.group).or_default() += 1);
+        let counts: Vec<String> = counts.iter().map(|(group, count)| format!("{count} × {group}")).collect();
+        let text = format!("{}, until {}", counts.join(", "), clock.format(chunk[chunk.len() - 1].at));
+        collapsed.push(IncidentEvent { at: None, text });
+    }
+    collapsed
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Creates a line for each letter. `!` is an important event.
+    fn collapsed(letters: &str, max_lines: usize) -> String {
+        let line = |(position, letter): (usize, char)| EventLine {
+            at: Time::from_nanos(position as u64 * 1_000_000_000),
+            group: if letter == '!' { "" } else { "letter" },
+            key: letter.to_string(),
+            text: letter.to_string(),
+        };
+        let lines: Vec<EventLine> = letters.chars().enumerate().map(line).collect();
+        let texts: Vec<String> =
+            collapse(&lines, max_lines, Clock(None)).into_iter().map(|event| event.text).collect();
+        texts.join(" ")
+    }
+
+    #[test]
+    fn repeated_patterns_are_collapsed() {
+        for (letters, expected) in [
+            ("", ""),
+            ("aaa", "a a a"),
+            ("aaaab", "a and 3 more like this, until 3.000 s b"),
+            ("!!!!!", "! ! ! ! !"),
+            ("xabcabcabcabcab", "x a b c and the same 3 more times, until 12.000 s a b"),
+            ("abab!abab", "a b a b ! a b a b"),
+        ] {
+            assert_eq!(collapsed(letters, 60), expected, "{letters}");
+        }
+    }
+
+    #[test]
+    fn long_lists_keep_important_events() {
+        assert_eq!(collapsed("abc!d!", 5), "3 × letter, until 2.000 s ! d !");
+        assert_eq!(collapsed("!!!!!!!!!", 5), "! ! 5 lines are left out ! !");
+    }
+}

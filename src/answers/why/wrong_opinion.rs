@@ -1,0 +1,478 @@
+//! Explains a wrong opinion: why it happened, and what would have prevented it.
+
+use std::collections::BTreeSet;
+
+use super::event_lines::{is_role_of_other, kind_text};
+use super::remedies::{self, Remedy};
+use super::repetitions::collapse;
+use super::{
+    Clock, Incident, IncidentContext, IncidentReport, MAX_EVENT_LINES, SettingTest, count_text, event_lines,
+    format_duration,
+};
+use crate::base::units::time::{Span, Time};
+use crate::engine::event_log::{Event, MessageInfo, MessageStep, Period};
+use crate::engine::outcome::run_outcome::{Cause, WrongOpinion, WrongOpinionEnd};
+use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{Authority, Capacity, FaultEffect, Opinion};
+use crate::model::detectors::{in_one_unit, rounded_up};
+
+/// Creates the report of a wrong opinion.
+pub(super) fn explain_wrong_opinion(
+    incident: &Incident<'_>,
+    wrong_opinion: &WrongOpinion,
+    context: &IncidentContext<'_>,
+    helps: SettingTest<'_>,
+) -> IncidentReport {
+    let WrongOpinion { pair, start, end, ending, cause, .. } = *wrong_opinion;
+    let [observer, subject] = [pair.observer, pair.subject].map(|node| context.name(node));
+    let total = incident.outcome.wrong_opinions_total();
+    let ending = match ending {
+        WrongOpinionEnd::Corrected => format!("Then {observer} trusted {subject} again."),
+        WrongOpinionEnd::SubjectCrashed if context.subject_is_killed(end) => {
+            format!("Then an action killed {subject}.")
+        }
+        WrongOpinionEnd::SubjectCrashed => format!("Then {subject} really crashed."),
+        WrongOpinionEnd::ObserverCrashed => format!("Then {observer} itself crashed."),
+        WrongOpinionEnd::RunEnded => "Then the run ended.".to_owned(),
+    };
+    let is_verdict = |period: &Period| {
+        matches!(period.event, Event::DeclaredDead(_)) && period.from <= end && start <= period.until
+    };
+    let is_false_positive = context.scenario.topology_properties().authority == Authority::FirstObserver
+        || context.periods.iter().any(is_verdict);
+    let answer = format!(
+        "{observer} wrongly considered {subject} dead for {}, because {}.{}",
+        if end > start { format_duration(end - start) } else { "a moment".to_owned() },
+        cause_text(cause, &observer, &subject),
+        if is_false_positive { "" } else { " The cluster did not act on this opinion." },
+    );
+    let title = format!(
+        "{}: wrong opinion {} of {total}, from {} to {}. {ending}",
+        incident.run_label(),
+        incident.number,
+        context.clock.format(start),
+        context.clock.format(end),
+    );
+    let reasons = WrongOpinionExplanation { incident, wrong_opinion, context, observer, subject, helps };
+    let mut settings = Vec::new();
+    IncidentReport {
+        answer,
+        explanation: reasons.paragraphs(is_false_positive, &mut settings),
+        settings,
+        title,
+        events: collapse(&event_lines::event_lines(context), MAX_EVENT_LINES, context.clock),
+        lines_to_paste: Vec::new(),
+        clock: context.clock,
+        reference: reasons.silent_since().map(|since| ("silence", since)),
+    }
+}
+
+/// Describes a cause.
+fn cause_text(cause: Cause, observer: &str, subject: &str) -> String {
+    match cause {
+        Cause::ReportedByOther => "another node reported it as dead".to_owned(),
+        Cause::Partition => "a partition separated them".to_owned(),
+        Cause::Pause => format!("{subject} was paused"),
+        Cause::ObserverPause => format!("{observer} itself was paused"),
+        Cause::Overload => "messages arrived faster than they were handled".to_owned(),
+        Cause::Loss => "messages were lost".to_owned(),
+        Cause::StartUp => "no heartbeat had arrived yet".to_owned(),
+        Cause::Latency => "no heartbeat arrived in time".to_owned(),
+    }
+}
+
+/// Explains the reasons for a wrong opinion.
+struct WrongOpinionExplanation<'i, 'a> {
+    incident: &'i Incident<'a>,
+    wrong_opinion: &'i WrongOpinion,
+    context: &'i IncidentContext<'a>,
+    observer: String,
+    subject: String,
+    helps: SettingTest<'i>,
+}
+
+impl WrongOpinionExplanation<'_, '_> {
+    /// The reason and the advice. Adds the settings that would have helped.
+    fn paragraphs(&self, is_false_positive: bool, settings: &mut Vec<String>) -> Vec<String> {
+        let reason = match self.wrong_opinion.cause {
+            Cause::ReportedByOther => return vec![self.relayed()],
+            Cause::Partition => self.partition(),
+            Cause::Pause => self.pause(),
+            Cause::ObserverPause => self.observer_paused(settings),
+            Cause::Overload => self.overload(),
+            Cause::Loss => self.loss(),
+            Cause::StartUp => self.start_up(),
+            Cause::Latency => match self.other_monitor() {
+                // The subject sends its heartbeats to another monitor now, so a longer timeout would not help.
+                Some(reason) => return vec![reason],
+                None => self.latency(),
+            },
+        };
+        let remedy = match self.wrong_opinion.cause {
+            Cause::Partition => remedies::quorum(self.incident, self.helps),
+            Cause::Overload => remedies::capacity(self.incident, self.helps),
+            _ => None,
+        };
+        let advice = match (remedy, self.wrong_opinion.cause) {
+            (Some(Remedy { text, setting }), _) => {
+                settings.push(setting);
+                text
+            }
+            // A real outage of one node is over, and no quorum would have helped.
+            (None, _) if self.context.clock.0.is_some() => self.timeout_advice(settings),
+            (None, Cause::Partition) if !is_false_positive => return vec![reason],
+            (None, Cause::Partition) => format!(
+                "A partition looks like a crash. A quorum helps only if most observers can still reach the node. {} \
+                 A timeout that outlasts the partition also delays the detection of every crash.",
+                self.timeout_advice(settings)
+            ),
+            (None, _) => self.timeout_advice(settings),
+        };
+        vec![reason, advice]
+    }
+
+    /// Whether the wrong opinion does not happen with this setting.
+    fn is_prevented_by(&self, setting: &str) -> bool {
+        (self.helps)(setting, &|outcome| self.incident.is_prevented_in(outcome))
+    }
+
+    /// When the silence that led to the wrong opinion began for the detector.
+    fn silent_since(&self) -> Option<Time> {
+        let silence = self.context.silence.filter(|silence| silence.since < silence.deadline);
+        silence.map(|silence| silence.since).or(self.wrong_opinion.last_heartbeat)
+    }
+
+    /// When the last heartbeat before the wrong opinion was sent. Only later messages could have prevented it.
+    fn last_heartbeat(&self) -> Time {
+        self.wrong_opinion.last_heartbeat.or(self.silent_since()).unwrap_or(Time::ZERO)
+    }
+
+    /// When the subject was suspected.
+    fn suspected_at(&self) -> Time {
+        self.context.suspected.unwrap_or(self.wrong_opinion.start)
+    }
+
+    /// Says which longer timeout would have prevented the wrong opinion, and adds the setting for it.
+    fn timeout_advice(&self, settings: &mut Vec<String>) -> String {
+        let (context, observer, subject) = (self.context, &self.observer, &self.subject);
+        let is_heartbeat = |event: &Event| match event {
+            Event::HeartbeatReceived { pair, .. } => context.is_observer(pair.observer),
+            Event::OpinionChanged(change) => {
+                context.is_observer(change.pair.observer) && change.opinion == Opinion::Trusted
+            }
+            _ => false,
+        };
+        let mut events = context.events.iter();
+        let next = events.find(|logged| logged.at >= self.suspected_at() && is_heartbeat(&logged.event));
+        let silent_since = self.silent_since().unwrap_or(Time::ZERO);
+        let Some(returned) = next.map(|logged| logged.at) else {
+            let silent_for = format_duration(self.wrong_opinion.end - silent_since);
+            if context.subject_is_killed(self.wrong_opinion.end) {
+                return format!(
+                    "{subject} was killed after {silent_for} of silence, so it is unknown which timeout would have been enough."
+                );
+            }
+            return format!(
+                "No heartbeat from {subject} arrived while {observer} considered it dead, so only a timeout of more than \
+                 {silent_for} would have prevented it."
+            );
+        };
+        let silent_for = format_duration(returned.max(silent_since) - silent_since);
+        let text = format!(
+            "{observer} next received a heartbeat from {subject} at {}, after {silent_for} of silence",
+            self.context.clock.format(returned)
+        );
+        let Some(silence) = context.silence else { return format!("{text}.") };
+        // The observer measures its timeout with its own clock.
+        let clock_speed = 1.0 + self.clock_drift() / 1e6;
+        let timeout = silence.deadline.max(silence.since) - silence.since;
+        // A heartbeat is still in time while the suspicion waits for its confirmation.
+        let confirmation = context.scenario.verdict.policy.map_or(Span::ZERO, |policy| policy.confirm_after);
+        let confirmed = silence.deadline + confirmation;
+        let extra = returned.max(confirmed) - confirmed;
+        let longer_timeout = context.scenario.detector.kind.implementation().to_wait_longer(
+            timeout.fraction(clock_speed),
+            extra.fraction(clock_speed),
+            context.scenario.heartbeat_timing().interval,
+        );
+        match longer_timeout.assignment.filter(|setting| self.is_prevented_by(setting)) {
+            Some(setting) => {
+                settings.push(setting);
+                format!("{text}: {} would have prevented it.", longer_timeout.description)
+            }
+            None => format!("{text}."),
+        }
+    }
+
+    /// How fast the clock of the observer ran when it declared the subject dead, in ppm.
+    fn clock_drift(&self) -> f64 {
+        let now = self.wrong_opinion.start;
+        let drifts = self.context.periods.iter().map(|period| match &period.event {
+            Event::FaultStarted(fault) if fault.node == self.context.observer => match fault.effect {
+                FaultEffect::ClockDrift { ppm } if period.from <= now && now < period.until => ppm,
+                _ => 0.0,
+            },
+            _ => 0.0,
+        });
+        drifts.sum()
+    }
+
+    fn relayed(&self) -> String {
+        let (context, subject, now) = (self.context, &self.subject, self.wrong_opinion.start);
+        let opinions = || {
+            context.events.iter().filter(|logged| logged.at <= now).filter_map(|logged| match logged.event {
+                Event::OpinionChanged(change) => Some((logged.at, change)),
+                _ => None,
+            })
+        };
+        let own = opinions().rfind(|(_, change)| context.is_observer(change.pair.observer));
+        let source = own.and_then(|(_, change)| change.reported_by);
+        let source = source.map_or("another node".to_owned(), |node| context.name(node));
+        let text =
+            format!("{} did not detect this itself, but accepted the opinion of {source}.", self.observer);
+        if let Some((number, origin)) = self.incident.original_opinion() {
+            return format!(
+                "{text} The first wrong opinion was that of {}, which declared {subject} dead at {} (cause: {}). \
+                 --wrong-opinion {number} explains it.",
+                context.name(origin.pair.observer),
+                self.context.clock.format(origin.start),
+                origin.cause.name(),
+            );
+        }
+        // The first suspicion since all observers trusted the subject.
+        let (mut suspecting, mut first) = (BTreeSet::new(), None);
+        for (at, change) in opinions() {
+            if change.opinion == Opinion::Trusted {
+                suspecting.remove(&change.pair.observer);
+                first = first.filter(|_| !suspecting.is_empty());
+            } else {
+                suspecting.insert(change.pair.observer);
+                first = first.or(Some((at, change)).filter(|_| change.reported_by.is_none()));
+            }
+        }
+        match first {
+            Some((at, change)) => format!(
+                "{text} {} was the first to suspect {subject}, at {}. A longer timeout there would have prevented it, or a \
+                 longer suspicion, so that {subject} can refute it.",
+                context.name(change.pair.observer),
+                self.context.clock.format(at),
+            ),
+            None => format!("{text} A longer timeout of the first observer would have prevented it."),
+        }
+    }
+
+    fn loss(&self) -> String {
+        let (observer, subject) = (&self.observer, &self.subject);
+        let lost = self.messages(|message, step| {
+            matches!(step, MessageStep::Lost | MessageStep::AttemptLost)
+                && message.sent >= self.last_heartbeat()
+        });
+        let number = self.wrong_opinion.missing.lost;
+        let is_from_subject = |message: &MessageInfo| message.from == self.context.subject;
+        let is_direct = |message: &MessageInfo| {
+            let ends = [message.from, message.to];
+            ends.contains(&self.context.subject) && ends.iter().any(|node| self.context.is_observer(*node))
+        };
+        let verb = if number == 1 { "was" } else { "were" };
+        let count = count_text(number, &common_kind(&lost));
+        if !lost.iter().all(is_direct) {
+            return format!(
+                "{count} from or to {observer} or {subject} {verb} lost. Heartbeats may also arrive through other nodes."
+            );
+        }
+        if lost.iter().all(is_from_subject) {
+            format!("{count} from {subject} to {observer} {verb} lost.")
+        } else {
+            format!("{count} between {observer} and {subject} {verb} lost.")
+        }
+    }
+
+    /// The messages to which this happened before the subject was declared dead.
+    fn messages(&self, is_wanted: impl Fn(&MessageInfo, MessageStep) -> bool) -> Vec<MessageInfo> {
+        let events = self.context.events.iter().filter(|logged| logged.at <= self.wrong_opinion.start);
+        let messages = events.filter_map(|logged| match logged.event {
+            Event::Message { message, step } if is_wanted(&message, step) => Some(message),
+            _ => None,
+        });
+        messages.collect()
+    }
+
+    fn latency(&self) -> String {
+        let (context, suspected, subject) = (self.context, self.suspected_at(), &self.subject);
+        let from_subject = context.events.iter().filter_map(|logged| match logged.event {
+            Event::Message { message, step } if message.from == context.subject => {
+                Some((logged.at, message, step))
+            }
+            _ => None,
+        });
+        let mut late = from_subject.clone().filter(|(at, message, step)| {
+            *at >= suspected && message.sent < suspected && *step == MessageStep::Received
+        });
+        if let Some((at, message, _)) = late.find(|(_, message, _)| message.sent > self.last_heartbeat()) {
+            return format!(
+                "No message was lost, but a {} that {subject} sent at {} took {}.",
+                kind_text(message.kind),
+                self.context.clock.format(message.sent),
+                format_duration(at - message.sent)
+            );
+        }
+        match from_subject.clone().find(|(_, message, _)| message.sent >= suspected) {
+            Some((_, message, _)) => format!(
+                "No message was lost or late: {subject} sent no {} before {}, and the timeout had already expired then.",
+                kind_text(message.kind),
+                self.context.clock.format(message.sent),
+            ),
+            None => format!("No message was lost, but information about {subject} came too late."),
+        }
+    }
+
+    /// Explains that the subject learned during the silence that another monitor is active, if it did.
+    fn other_monitor(&self) -> Option<String> {
+        let during_silence = self.last_heartbeat()..=self.wrong_opinion.start;
+        let (node, at) = self.context.events.iter().rev().find_map(|logged| match &logged.event {
+            Event::Message { message, step }
+                if is_role_of_other(self.context, message, *step) && during_silence.contains(&logged.at) =>
+            {
+                Some((message.from, logged.at))
+            }
+            _ => None,
+        })?;
+        Some(format!(
+            "No message was lost. At {}, {} learned from {} which monitor is active, and stopped sending heartbeats to {}.",
+            self.context.clock.format(at),
+            self.subject,
+            self.context.name(node),
+            self.observer
+        ))
+    }
+
+    fn start_up(&self) -> String {
+        let (context, now) = (self.context, self.wrong_opinion.start);
+        let (observer, subject) = (&self.observer, &self.subject);
+        let restart = context
+            .last_fault(Some(context.subject), now, |effect| matches!(effect, FaultEffect::Crash { .. }))
+            .map(|crash| crash.until);
+        let watched_since = context.events.iter().rev().find_map(|logged| match logged.event {
+            Event::WatchingStarted(pair) if context.is_observer(pair.observer) && logged.at <= now => {
+                Some(logged.at)
+            }
+            _ => None,
+        });
+        match restart.filter(|restart| watched_since.is_none_or(|since| since <= *restart)) {
+            Some(restart) => format!(
+                "{subject} had restarted at {}, and {observer} had not received a heartbeat since then.",
+                self.context.clock.format(restart)
+            ),
+            None => format!(
+                "{observer} had received no heartbeat from {subject} since it started to watch it at {}.",
+                self.context.clock.format(watched_since.unwrap_or(Time::ZERO))
+            ),
+        }
+    }
+
+    fn partition(&self) -> String {
+        let is_partition = |effect: &FaultEffect| matches!(effect, FaultEffect::Partition(_));
+        let partition = self.context.last_fault(None, self.wrong_opinion.start, is_partition);
+        let blocked =
+            self.messages(|_, step| matches!(step, MessageStep::Blocked | MessageStep::AttemptBlocked));
+        format!(
+            "A partition separated {} and {}{}. It blocked {} before the timeout expired.",
+            self.observer,
+            self.subject,
+            duration_text(self.context.clock, partition),
+            count_text(self.wrong_opinion.missing.blocked, &common_kind(&blocked)),
+        )
+    }
+
+    fn last_pause(&self, node: NodeId) -> Option<&Period> {
+        let is_pause = |effect: &FaultEffect| matches!(effect, FaultEffect::Pause(_));
+        self.context.last_fault(Some(node), self.wrong_opinion.start, is_pause)
+    }
+
+    fn pause(&self) -> String {
+        let pause = self.last_pause(self.context.subject);
+        format!(
+            "{} could not send, because it was paused{}.",
+            self.subject,
+            duration_text(self.context.clock, pause)
+        )
+    }
+
+    fn observer_paused(&self, settings: &mut Vec<String>) -> String {
+        let pause = self.last_pause(self.wrong_opinion.pair.observer);
+        let waiting = match self.wrong_opinion.missing.receiver_paused {
+            0 => String::new(),
+            waiting => format!(", when {} arrived", count_text(waiting, "message")),
+        };
+        let text = format!(
+            "{} itself was paused{}{waiting}. {} worked normally.",
+            self.observer,
+            duration_text(self.context.clock, pause),
+            self.subject
+        );
+        let pause =
+            pause.filter(|pause| pause.until < Time::NEVER && !self.context.scenario.detector.is_disabled());
+        let Some(length) = pause.map(|pause| pause.until - pause.from) else { return text };
+        let guard = in_one_unit(rounded_up(length.fraction(0.5)));
+        let setting = format!("verdict.local_pause_guard={guard}");
+        if !self.is_prevented_by(&setting) {
+            return text;
+        }
+        settings.push(setting);
+        format!(
+            "{text} A local_pause_guard shorter than {}, such as {guard}, would have prevented the wrong opinion.",
+            format_duration(length)
+        )
+    }
+
+    fn overload(&self) -> String {
+        let (context, WrongOpinion { pair, start, missing, .. }) = (self.context, *self.wrong_opinion);
+        let text = format!(
+            "{} between {} and {} waited in a queue or arrived when it was full.",
+            count_text(missing.queued, "message"),
+            self.subject,
+            self.observer
+        );
+        let is_slow = |effect: &FaultEffect| matches!(effect, FaultEffect::SlowProcessing(_));
+        for node in [pair.observer, pair.subject] {
+            if let Some(slow) = context.last_fault(Some(node), start, is_slow)
+                && slow.until > self.last_heartbeat()
+            {
+                return format!(
+                    "{text} {} was slow{}.",
+                    context.name(node),
+                    duration_text(self.context.clock, Some(slow))
+                );
+            }
+        }
+        match context.scenario.topology_properties().capacity {
+            Some(Capacity { per_message, queue }) => format!(
+                "{text} {} needs {per_message} for each message, and its queue holds {queue}.",
+                self.observer
+            ),
+            None => text,
+        }
+    }
+}
+
+/// ` for 4.2 s, from 10 s to 14.2 s`, as far as it is known.
+fn duration_text(clock: Clock, period: Option<&Period>) -> String {
+    match period {
+        None => String::new(),
+        Some(period) if period.until == Time::NEVER => format!(" from {} on", clock.format(period.from)),
+        Some(Period { from, until, .. }) => format!(
+            " for {}, from {} to {}",
+            format_duration(*until - *from),
+            clock.format(*from),
+            clock.format(*until)
+        ),
+    }
+}
+
+/// The kind of these messages, or `message` if they have different kinds.
+fn common_kind(messages: &[MessageInfo]) -> String {
+    match messages {
+        [first, others @ ..] if others.iter().all(|other| other.kind == first.kind) => kind_text(first.kind),
+        _ => "message".to_owned(),
+    }
+}

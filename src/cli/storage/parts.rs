@@ -1,0 +1,108 @@
+//! Combines the parts of a sweep that was split into shards.
+
+use std::path::{Path, PathBuf};
+
+use super::results::check_revision;
+use crate::analysis::runner::{Journal, JournalHeader, Shard};
+use crate::base::error::{Error, ErrorKind};
+use crate::base::files::{file_error, shown};
+use crate::commands::{Execution, Experiment, Job, Request, quote_for_shell};
+
+/// A folder with a file for each shard.
+pub(crate) struct Parts<'a> {
+    folder: &'a Path,
+    paths: Vec<PathBuf>,
+    first: ShardFile,
+}
+
+impl Parts<'_> {
+    pub(crate) fn open(folder: &Path) -> Result<Parts<'_>, Error> {
+        let paths = part_files(folder)?;
+        let first = paths.iter().find_map(|path| ShardFile::read(path).transpose()).transpose()?;
+        let first =
+            first.ok_or_else(|| Error::invalid(format!("there are no part files in {}", shown(folder))))?;
+        check_revision(&first.experiment, folder)?;
+        Ok(Parts { folder, paths, first })
+    }
+
+    /// The sweep that they belong to.
+    pub(crate) fn request(&self) -> Request {
+        self.first.experiment.request.clone()
+    }
+
+    /// Gives an execution the runs of all parts. Returns an error if any are missing.
+    pub(crate) fn copy_runs(
+        &self,
+        job: &Job,
+        execution: &mut Execution,
+        notify: impl Fn(String),
+    ) -> Result<(), Error> {
+        let sweep = job.as_sweep()?;
+        execution.is_read_only = true;
+        // One file after the other, because a process can open only a limited number.
+        for path in &self.paths {
+            let Some(mut part) = ShardFile::read(path)? else { continue };
+            part.check_belongs_to(&self.first)?;
+            let (name, lost) = (&part.name, part.journal.lost_bytes());
+            if lost > 0 {
+                notify(format!(
+                    "note: the last {lost} bytes of {name} are incomplete or damaged, and are ignored"
+                ));
+            }
+            execution.journal.import(&mut part.journal)?;
+        }
+        let missing = sweep.unfinished_shards(self.first.shard.count, &mut execution.journal)?;
+        let count = match missing.len() {
+            0 => return Ok(()),
+            1 => "1 shard is".to_owned(),
+            count => format!("{count} shards are"),
+        };
+        let (command, folder) = (job.experiment.command(), quote_for_shell(&self.folder.to_string_lossy()));
+        let commands: String = missing
+            .iter()
+            .map(|shard| format!("\n  {command} --shard {shard} --out {folder} --resume"))
+            .collect();
+        Err(Error::new(ErrorKind::Incomplete, format!("{count} not finished; to finish, run:{commands}")))
+    }
+}
+
+/// The part files in a folder, sorted by name.
+fn part_files(folder: &Path) -> Result<Vec<PathBuf>, Error> {
+    let entries = std::fs::read_dir(folder).and_then(Iterator::collect::<Result<Vec<_>, _>>);
+    let entries = entries.map_err(|error| file_error("read", folder, &error))?;
+    let mut paths: Vec<PathBuf> = entries.into_iter().map(|entry| entry.path()).collect();
+    paths.retain(|path| path.extension().is_some_and(|extension| extension == "part"));
+    paths.sort();
+    Ok(paths)
+}
+
+/// A file with the runs of a shard.
+struct ShardFile {
+    name: String,
+    experiment: Experiment,
+    shard: Shard,
+    journal: Journal,
+}
+
+impl ShardFile {
+    /// Opens a part; `None` if it has no runs yet.
+    fn read(path: &Path) -> Result<Option<ShardFile>, Error> {
+        let name = shown(path);
+        let part = |(experiment, shard, journal)| ShardFile { name, experiment, shard, journal };
+        Ok(Journal::read(path)?.map(part))
+    }
+
+    fn check_belongs_to(&self, first: &ShardFile) -> Result<(), Error> {
+        let (name, other) = (&self.name, &first.name);
+        let text = match self.experiment.difference(&first.experiment) {
+            Some(difference) => {
+                format!("{name} belongs to another experiment than {other}: {difference}")
+            }
+            None if self.shard.count != first.shard.count => {
+                format!("{name} is part {}, but {other} is part {}", self.shard, first.shard)
+            }
+            None => return Ok(()),
+        };
+        Err(Error::invalid(text))
+    }
+}

@@ -1,0 +1,92 @@
+//! Reads a folder of results again.
+
+use std::path::{Path, PathBuf};
+
+use super::RECORDS;
+use crate::analysis::runner::{CellResult, Journal, Plan, RunId};
+use crate::answers::formats::Report;
+use crate::base::error::{Error, printable};
+use crate::base::files::{ResultsFolder, shown};
+use crate::commands::{Detail, Execution, Experiment, Job, Request, ScenarioInput, Session};
+use crate::engine::ENGINE_REVISION;
+
+/// A finished experiment in a folder.
+pub struct StoredResults {
+    folder: PathBuf,
+    request: Request,
+    journal: Journal,
+}
+
+impl StoredResults {
+    /// Opens the results in a folder.
+    pub fn open(folder: &Path) -> Result<StoredResults, Error> {
+        if !ResultsFolder::contains_results(folder) {
+            let reason = if folder.exists() { "contains no results" } else { "does not exist" };
+            return Err(Error::invalid(format!("{} {reason}", shown(folder)))
+                .with_help("use a folder that hbsim run, sweep, merge, compare or tune wrote with --out"));
+        }
+        let path = folder.join(RECORDS);
+        let damaged =
+            || Error::system(format!("{} is damaged", shown(&path))).with_help("run the simulation again");
+        let (experiment, _, journal) = Journal::read(&path)?.ok_or_else(damaged)?;
+        check_revision(&experiment, &path)?;
+        if journal.lost_bytes() > 0 {
+            return Err(damaged());
+        }
+        Ok(StoredResults { folder: folder.to_path_buf(), request: experiment.request, journal })
+    }
+
+    /// The report of the command that made the results.
+    pub fn report(self, session: &Session) -> Result<Report, Error> {
+        report_of_runs(self.request, self.journal, session)
+    }
+
+    /// Compares the results of several `hbsim run` with the first.
+    pub(crate) fn compare(all: &mut [StoredResults], session: &Session) -> Result<Report, Error> {
+        let mut journal = Journal::in_memory();
+        (0..).zip(&mut *all).try_for_each(|(cell, results)| results.copy_runs(cell, &mut journal))?;
+        let scenarios = all.iter().map(StoredResults::scenario).collect::<Result<_, _>>()?;
+        let sources = all.iter().map(|results| results.folder.to_string_lossy().into_owned()).collect();
+        report_of_runs(Request::Compare { scenarios, sources }, journal, session)
+    }
+
+    /// The scenario, if these are results of `hbsim run`.
+    pub(crate) fn scenario(&self) -> Result<ScenarioInput, Error> {
+        let Request::Run { scenario, .. } = &self.request else {
+            let folder = shown(&self.folder);
+            let reason =
+                "contains the results of several scenarios; only results of hbsim run can be compared";
+            return Err(Error::invalid(format!("{folder} {reason}"))
+                .with_help(format!("to see them, use hbsim report {folder}")));
+        };
+        scenario.resolved()
+    }
+
+    /// Adds the runs to the journal of a comparison, as those of this cell.
+    pub(crate) fn copy_runs(&mut self, cell: u32, to: &mut Journal) -> Result<(), Error> {
+        let plan = Plan::of_scenarios(vec![self.scenario()?.read()?], false);
+        let records = CellResult::read(&plan, 0, None, &mut self.journal)?.records;
+        records.iter().try_for_each(|record| to.add(RunId { combination: cell, run: record.number }, record))
+    }
+}
+
+fn report_of_runs(request: Request, journal: Journal, session: &Session) -> Result<Report, Error> {
+    let mut execution =
+        Execution { journal, is_read_only: true, detail: Detail::Sections, ..Execution::new(session) };
+    Job::prepare(request)?.execute(&mut execution)
+}
+
+/// Returns an error if another engine has simulated the runs in a file.
+pub(super) fn check_revision(experiment: &Experiment, path: &Path) -> Result<(), Error> {
+    if experiment.engine_revision == ENGINE_REVISION {
+        return Ok(());
+    }
+    let there = format!(
+        "version {} (engine revision {})",
+        printable(&experiment.version),
+        experiment.engine_revision
+    );
+    let here = format!("version {} (engine revision {ENGINE_REVISION})", env!("CARGO_PKG_VERSION"));
+    Err(Error::invalid(format!("{} was made by {there}, but this is {here}", shown(path)))
+        .with_help("run the simulation again"))
+}

@@ -1,0 +1,132 @@
+//! Lets an execution write its runs and its tables to the disk.
+
+#![allow(
+    clippy::disallowed_types,
+    reason = "the manifest contains the time and the duration; results do not depend on them"
+)]
+
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant, SystemTime};
+
+use super::RECORDS;
+use crate::analysis::runner::{Journal, JournalHeader, Shard};
+use crate::base::error::Error;
+use crate::base::files::{ResultsFolder, shown};
+use crate::commands::{Execution, Experiment};
+
+/// The time between two attempts to open a journal that another process is writing.
+const RETRY_INTERVAL: Duration = Duration::from_millis(200);
+
+/// Where an experiment is stored.
+pub(crate) struct Store<'a> {
+    pub experiment: &'a Experiment,
+    pub folder: &'a Path,
+    /// Whether to continue an interrupted command.
+    pub resume: bool,
+    /// Whether to replace the results of another experiment.
+    pub replace: bool,
+    pub started: Instant,
+    /// Tells the user at once why a command waits, or repeats runs.
+    pub notify: fn(String),
+}
+
+impl Store<'_> {
+    /// Opens the folder and its journal, so that errors are reported before the simulation. `inputs` are the files and
+    /// folders that the command reads.
+    pub(crate) fn open(&self, execution: &mut Execution, inputs: &[PathBuf]) -> Result<(), Error> {
+        let mut name = self.folder.file_name().unwrap_or_default().to_os_string();
+        name.push(".journal");
+        execution.folder = Some(ResultsFolder::create(self.folder, inputs)?);
+        self.open_journal(execution, &self.folder.with_file_name(name), Shard::ALL)?;
+        match self.earlier_runs()? {
+            // Finished results are not simulated again. A budget could even replace them by fewer runs.
+            Some(mut earlier) if self.resume || execution.budget.is_some() => {
+                execution.journal.import(&mut earlier)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Opens only the file for the runs of a shard.
+    pub(crate) fn open_part(&self, execution: &mut Execution, shard: Shard) -> Result<(), Error> {
+        self.open_journal(
+            execution,
+            &self.folder.join(format!("{}-of-{}.part", shard.number, shard.count)),
+            shard,
+        )
+    }
+
+    /// If another process is writing the journal, waits until that ends.
+    fn open_journal(&self, execution: &mut Execution, path: &Path, shard: Shard) -> Result<(), Error> {
+        let name = shown(path);
+        if path.exists() && !self.resume {
+            return Err(Error::invalid(format!("{name} is left from an interrupted command"))
+                .with_help("use --resume to continue, or delete the file to start again"));
+        }
+        let mut is_waiting = false;
+        execution.journal = loop {
+            if let Some(journal) = Journal::open(path, self.experiment, shard)? {
+                break journal;
+            }
+            if !std::mem::replace(&mut is_waiting, true) {
+                (self.notify)(format!("another process is writing {name}; waiting until it ends"));
+            }
+            std::thread::sleep(RETRY_INTERVAL);
+            execution.check_interrupted()?;
+        };
+        let lost = execution.journal.lost_bytes();
+        if lost > 0 {
+            (self.notify)(format!(
+                "note: the last {lost} bytes of {name} are incomplete or damaged; their runs are repeated"
+            ));
+        }
+        Ok(())
+    }
+
+    /// Only checks that the results could be written. `inputs` are the files and folders that the command reads.
+    pub(crate) fn check(&self, inputs: &[PathBuf]) -> Result<(), Error> {
+        ResultsFolder::create(self.folder, inputs)?;
+        self.earlier_runs().map(drop)
+    }
+
+    /// The runs in the folder, if they belong to this experiment. Those of another one are only replaced with `--replace`.
+    fn earlier_runs(&self) -> Result<Option<Journal>, Error> {
+        let records = self.folder.join(RECORDS);
+        if !records.is_file() {
+            return Ok(None);
+        }
+        let difference = match Journal::read(&records) {
+            Ok(Some((there, _, journal))) => match self.experiment.difference(&there) {
+                None => return Ok(Some(journal)),
+                Some(difference) => difference,
+            },
+            _ => "its records cannot be read".to_owned(),
+        };
+        if self.replace {
+            return Ok(None);
+        }
+        let reason = format!("it holds those of another experiment: {difference}");
+        Err(Error::system(format!("cannot write results to {}: {reason}", shown(self.folder)))
+            .with_help("use another folder, or --replace"))
+    }
+
+    /// Adds the runs and the manifest to the folder, and puts it in its place.
+    pub(crate) fn finish(&self, execution: &mut Execution) -> Result<(), Error> {
+        let Some(folder) = execution.folder.take() else { return Ok(()) };
+        execution.journal.write_in_order(self.experiment, &mut folder.file(RECORDS)?)?;
+        let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH);
+        execution.add_to_manifest("version", self.experiment.version.as_str());
+        execution.add_to_manifest("engine_revision", self.experiment.engine_revision);
+        execution.add_to_manifest("command", self.experiment.command());
+        execution.add_to_manifest("finished_unix_s", now.map_or(0, |age| age.as_secs() as i64));
+        execution.add_to_manifest("wall_s", self.started.elapsed().as_secs_f64());
+        execution.add_to_manifest("threads", execution.threads as i64);
+        execution.add_to_manifest("events", execution.control.progress().events as i64);
+        execution.add_to_manifest("machine", format!("{} {}", std::env::consts::ARCH, std::env::consts::OS));
+        folder.finish(std::mem::take(&mut execution.manifest))?;
+        if !execution.is_partial {
+            execution.journal.delete();
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,86 @@
+//! What happened to each node in a run, as periods of time. It has no messages, so it works with the fast path.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use crate::base::units::time::Time;
+use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::fault_effect::PauseScope;
+
+/// Something that is true of a node for a while.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Status {
+    /// A partition separates it from the rest of the cluster.
+    CutOff,
+    /// The process or its application is paused.
+    Paused(PauseScope),
+    /// It does no work.
+    Hung,
+    /// The process is gone.
+    Crashed {
+        /// Whether the host answers "connection refused".
+        refuses_connections: bool,
+        /// Whether an action has ended it because of a false positive.
+        by_mistake: bool,
+    },
+    /// The cluster has marked it down.
+    MarkedDown,
+    /// It considers itself the leader.
+    Leading,
+}
+
+/// The periods of all nodes. One that has not ended lasts until [`Time::AFTER_ANY_RUN`].
+#[derive(Clone, Debug, Default)]
+pub struct History(BTreeMap<NodeId, NodeHistory>);
+
+#[derive(Clone, Debug, Default)]
+struct NodeHistory {
+    /// In the order in which they began.
+    periods: Vec<(Status, Range<Time>)>,
+    /// The positions of those that have not ended.
+    open: Vec<usize>,
+    /// The number of partitions that cut the node off.
+    partitions: u32,
+}
+
+impl History {
+    /// The nodes to which something happened, each with its periods.
+    pub fn nodes(&self) -> impl Iterator<Item = (NodeId, &[(Status, Range<Time>)])> {
+        self.0.iter().map(|(node, history)| (*node, &history.periods[..]))
+    }
+
+    /// A status begins, unless the node has it already. A crash ends whatever was true of the process.
+    pub(in crate::engine) fn begin(&mut self, node: NodeId, status: Status, now: Time) {
+        let history = self.0.entry(node).or_default();
+        history.partitions += u32::from(status == Status::CutOff);
+        if let Status::Crashed { .. } = status {
+            history.end(|other| !matches!(other, Status::CutOff | Status::MarkedDown), now);
+        }
+        if history.open.iter().all(|position| history.periods[*position].0 != status) {
+            history.open.push(history.periods.len());
+            history.periods.push((status, now..Time::AFTER_ANY_RUN));
+        }
+    }
+
+    /// A status ends, unless another partition still cuts the node off.
+    pub(in crate::engine) fn end(&mut self, node: NodeId, status: Status, now: Time) {
+        let Some(history) = self.0.get_mut(&node) else { return };
+        history.partitions -= u32::from(status == Status::CutOff);
+        match status {
+            Status::CutOff if history.partitions > 0 => (),
+            // Of several crashes, another one than the first can end last.
+            Status::Crashed { .. } => history.end(|other| matches!(other, Status::Crashed { .. }), now),
+            _ => history.end(|other| other == status, now),
+        }
+    }
+}
+
+impl NodeHistory {
+    fn end(&mut self, ends: impl Fn(Status) -> bool, now: Time) {
+        self.open.retain(|position| {
+            let (status, period) = &mut self.periods[*position];
+            period.end = if ends(*status) { now } else { period.end };
+            period.end != now
+        });
+    }
+}

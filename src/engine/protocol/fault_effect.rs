@@ -1,0 +1,192 @@
+//! What faults do to nodes and to the network.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use serde::Serialize;
+
+use super::cluster::NodeId;
+use crate::base::units::time::Span;
+use crate::engine::protocol::Latency;
+
+/// A fault starts or ends.
+#[derive(Clone, Debug)]
+pub(crate) enum FaultEvent {
+    /// A fault starts.
+    Begin {
+        /// Identifies the fault. No two have the same number.
+        fault_id: u64,
+        /// What it affects.
+        target: FaultTarget,
+        /// What it does.
+        effect: FaultEffect,
+    },
+    /// A fault ends.
+    End {
+        /// The number with which it started.
+        fault_id: u64,
+    },
+}
+
+/// What a fault affects.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum FaultTarget {
+    /// One node.
+    Node(NodeId),
+    /// The node that leads at that moment. If there is no leader, the fault does nothing.
+    Leader,
+    /// The member that comes after the leader and this many others. It needs a leader, too.
+    Follower(u32),
+    /// The network. The effect says which part of it.
+    Network,
+}
+
+/// What a fault does while it lasts. Each variant says what happens if several affect the same node.
+#[derive(Clone, Debug, Serialize)]
+#[serde(tag = "fault", rename_all = "kebab-case")]
+pub enum FaultEffect {
+    /// The process is gone. It restarts with empty memory when no crash fault is active at the node.
+    Crash {
+        /// Whether the host still answers "connection refused".
+        refuses_connections: bool,
+    },
+    /// The application does no work, which is a failure of the node. Several hangs end with the last one, or with a crash.
+    Hang,
+    /// The process is paused. It resumes when no pause fault is active at the node. A crash ends all pauses,
+    /// and a process that is down cannot be paused.
+    Pause(PauseEffect),
+    /// Handling a message takes this much longer. Several faults add up, and they continue after a crash.
+    #[serde(rename = "slow")]
+    SlowProcessing(#[serde(skip)] Arc<dyn Latency>),
+    /// Some nodes cannot reach others. A message is blocked if any active partition blocks it.
+    Partition(Arc<NetworkPartition>),
+    /// Some links lose more messages or are slower. The losses of several faults are independent, their
+    /// latency factors multiply.
+    #[serde(rename = "degrade")]
+    Degradation(Arc<Degradation>),
+    /// The clock of the node runs too fast, or too slow if negative. Several faults add up.
+    #[serde(rename = "clock")]
+    ClockDrift {
+        /// In parts per million.
+        #[serde(rename = "drift_ppm")]
+        ppm: f64,
+    },
+}
+
+impl FaultEffect {
+    /// An ordinary pause of a whole process.
+    pub(crate) fn pause() -> FaultEffect {
+        FaultEffect::Pause(PauseEffect {
+            scope: PauseScope::Process,
+            receive_buffer: u32::MAX,
+            on_resume: None,
+        })
+    }
+
+    /// A node is cut off from all others.
+    pub(crate) fn outage() -> FaultEffect {
+        FaultEffect::Partition(Arc::new(NetworkPartition {
+            sides: Vec::new(),
+            direction: BlockedDirection::Both,
+        }))
+    }
+}
+
+/// How a process is paused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub struct PauseEffect {
+    /// Which part of the process is paused.
+    pub scope: PauseScope,
+    /// How many messages wait until the process resumes. Further ones are dropped. Of several pauses, the
+    /// smallest number counts.
+    #[serde(skip)]
+    pub receive_buffer: u32,
+    /// What the process does first when it resumes, unless the topology decides. Of several pauses, the first counts.
+    #[serde(skip)]
+    pub on_resume: Option<ResumeOrder>,
+}
+
+/// Which part of a process is paused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum PauseScope {
+    /// The whole process.
+    Process,
+    /// All threads except the one that sends and receives heartbeats.
+    Application,
+}
+
+/// What a process does first when it resumes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, serde::Deserialize)]
+pub enum ResumeOrder {
+    /// It checks the deadlines of the nodes that it watches, which seem to have been silent during the whole
+    /// pause. Everything else follows in the order in which it was due.
+    #[default]
+    #[serde(rename = "timers")]
+    TimersFirst,
+    /// It reads the messages that have arrived, and checks deadlines after that.
+    #[serde(rename = "messages")]
+    MessagesFirst,
+}
+
+/// Which nodes cannot reach each other.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct NetworkPartition {
+    /// The nodes on each side. With several sides, a node on none of them reaches all nodes. With one side,
+    /// all other nodes form the other side. With no side, the affected node is isolated.
+    #[serde(skip)]
+    pub sides: Vec<Vec<Range<u32>>>,
+    /// What is blocked, seen from the first side.
+    pub direction: BlockedDirection,
+}
+
+impl NetworkPartition {
+    /// The nodes that it separates from the rest: those that are isolated, or those outside the largest side.
+    pub(crate) fn cut_off(&self, affected: Option<NodeId>) -> Vec<NodeId> {
+        // Of equal sides, the one with the last node counts. That is a monitor, if there is one.
+        let rank = |side: &usize| {
+            let ranges = self.sides[*side].iter();
+            (ranges.clone().map(ExactSizeIterator::len).sum::<usize>(), ranges.map(|range| range.end).max())
+        };
+        let largest = (0..self.sides.len()).max_by_key(rank).filter(|_| self.sides.len() > 1);
+        let others = self.sides.iter().enumerate().filter(|(side, _)| Some(*side) != largest);
+        let nodes = others.flat_map(|(_, ranges)| ranges.iter().cloned().flatten()).map(NodeId);
+        nodes.chain(affected.filter(|_| self.sides.is_empty())).collect()
+    }
+}
+
+/// Which direction is blocked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, serde::Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum BlockedDirection {
+    /// Both directions.
+    Both,
+    /// Messages to the first side.
+    In,
+    /// Messages from the first side.
+    Out,
+}
+
+/// A degradation of the network.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Degradation {
+    /// The affected links.
+    #[serde(skip)]
+    pub links: DegradedLinks,
+    /// The probability that a message is lost on such a link, in addition to other losses.
+    pub loss: f64,
+    /// The factor by which messages take longer.
+    pub latency_factor: f64,
+    /// The time that is added to their latency.
+    #[serde(skip)]
+    pub added_latency: Span,
+}
+
+/// A selection of links.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum DegradedLinks {
+    /// All links from and to these nodes. If the list is empty, all links from and to the affected node.
+    ToAndFrom(Vec<Range<u32>>),
+    /// All links from the first nodes to the second ones.
+    Between(Vec<Range<u32>>, Vec<Range<u32>>),
+}

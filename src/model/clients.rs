@@ -1,0 +1,41 @@
+//! What clients experience: failed requests, failover time and conflicting writes.
+//!
+//! Requests are rates, not events. They are computed after a run from its [`History`], so the rate costs no time.
+//!
+//! - `config` and `actions`: the tables `[clients]` and `[actions]`.
+//! - `periods` and `timeline`: when a node cannot serve requests, and why.
+//! - `balanced`: clients that spread their requests over all nodes in service.
+//! - `leaders`: clients that need one certain node, a leader or a node with a standby.
+
+mod actions;
+mod balanced;
+mod config;
+mod leaders;
+mod outcome;
+mod periods;
+mod timeline;
+
+use std::ops::Range;
+
+use crate::base::units::time::Time;
+use crate::engine::outcome::history::History;
+pub(crate) use actions::Actions;
+use config::Target;
+pub(crate) use config::{Clients, ClientsReadContext};
+pub use outcome::{ClientOutcome, FailureCause};
+use timeline::NodeTimeline;
+
+impl Clients {
+    /// What these clients experience in the `measured` part of a run.
+    pub(crate) fn outcome(&self, history: &History, measured: Range<Time>) -> ClientOutcome {
+        let members = history.nodes().filter(|(node, _)| node.0 < self.members);
+        let timelines: Vec<NodeTimeline> = members.map(|(_, periods)| NodeTimeline::of(periods)).collect();
+        let mut tally = outcome::Tally::new(self.rate.per_second(), measured);
+        match (self.target, self.actions.fail_over) {
+            (Target::Leader, _) => leaders::add_elected(self, &timelines, &mut tally),
+            (Target::All, Some(_)) => leaders::add_standbys(self, &timelines, &mut tally),
+            (Target::All, None) => balanced::add(self, &timelines, &mut tally),
+        }
+        tally.outcome
+    }
+}

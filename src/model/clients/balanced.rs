@@ -1,0 +1,169 @@
+//! Clients that spread their requests evenly over all nodes in service.
+
+use std::ops::Range;
+
+use super::config::Breaker;
+use super::outcome::Tally;
+use super::periods::Periods;
+use super::timeline::{FOREVER, NodeTimeline, Symptom, Troubles, episodes, failing_attempts};
+use super::{Clients, FailureCause};
+use crate::base::units::time::{Span, Time};
+
+/// How many nodes serve no requests at one moment, by cause.
+#[derive(Default)]
+struct Missing {
+    /// Clients still use these.
+    in_service: [i32; FailureCause::ALL.len()],
+    removed: [i32; FailureCause::ALL.len()],
+}
+
+/// One node begins or ceases to serve no requests.
+struct Change {
+    time: Time,
+    cause: FailureCause,
+    is_removed: bool,
+    /// 1 or −1.
+    nodes: i32,
+}
+
+/// Adds the results for the nodes with these timelines. All other nodes always work.
+pub(super) fn add(clients: &Clients, timelines: &[NodeTimeline], tally: &mut Tally) {
+    let (mut changes, mut failovers) = (Vec::new(), Vec::new());
+    for timeline in timelines {
+        let troubles = timeline.seen_from_outside();
+        let failing = failing_attempts(&troubles, clients.timeout, FOREVER);
+        let mut removed = removed_by_verdicts(clients, timeline);
+        if let Some(breaker) = clients.breaker {
+            let open = open_periods(breaker, clients, &failing, &removed, tally);
+            removed = removed.under(open);
+        }
+        add_changes(&troubles, &failing, &removed, &mut changes);
+        failovers.extend(failovers_of(clients, &troubles, &removed));
+    }
+    changes.sort_unstable_by_key(|change| change.time);
+    let (mut missing, mut since, mut blackouts) = (Missing::default(), Time::ZERO, Periods::default());
+    for Change { time, cause, is_removed, nodes } in changes {
+        if time > since {
+            missing.add_requests(clients, tally.requests(&(since..time)), tally);
+            blackouts.extend(missing.are_all(clients.members).then_some((since..time, ())));
+        }
+        let counts = if is_removed { &mut missing.removed } else { &mut missing.in_service };
+        counts[cause as usize] += nodes;
+        since = time;
+    }
+    for Range { start, end } in failovers {
+        // It does not help to turn to the other nodes while none of them works.
+        tally.add_failover(start..blackouts.at(end).map_or(end, |(blackout, ())| blackout.end));
+    }
+}
+
+/// Adds when one node serves no requests.
+fn add_changes(troubles: &Troubles, failing: &Troubles, removed: &Periods, changes: &mut Vec<Change>) {
+    let mut add = |period: Range<Time>, cause, is_removed| {
+        changes.push(Change { time: period.start, cause, is_removed, nodes: 1 });
+        changes.push(Change { time: period.end, cause, is_removed, nodes: -1 });
+    };
+    for (period, trouble) in failing.iter() {
+        removed.gaps(period).for_each(|period| add(period, trouble.cause, false));
+    }
+    for (period, ()) in removed.iter() {
+        let has_failed =
+            troubles.within(period.clone()).any(|(_, trouble)| trouble.cause == FailureCause::Crash);
+        add(period, if has_failed { FailureCause::Crash } else { FailureCause::FalsePositive }, true);
+    }
+}
+
+fn removed_by_verdicts(clients: &Clients, timeline: &NodeTimeline) -> Periods {
+    let Some(remove) = clients.actions.remove else { return Periods::default() };
+    let delay = remove.after + clients.learn_after;
+    timeline.marked_down.iter().map(|period| (period.start + delay..period.end + delay, ())).collect()
+}
+
+/// When the circuit breaker of a node is open. Adds the requests with which it tries the node in vain.
+fn open_periods(
+    breaker: Breaker,
+    clients: &Clients,
+    failing: &Troubles,
+    removed: &Periods,
+    tally: &mut Tally,
+) -> Periods {
+    let request_gap = f64::from(clients.members) / clients.rate.per_second();
+    let until_enough = Span::from_seconds(f64::from(breaker.failures) * request_gap);
+    let mut periods = Periods::default();
+    for (episode, trouble, _) in episodes(failing) {
+        let wait = if trouble.symptom == Symptom::Refused { Span::ZERO } else { clients.timeout };
+        let open = episode.start + until_enough + wait..episode.end;
+        // A node that fails again while its breaker is open gets no requests that could open it.
+        let open = periods.at(episode.start).map_or(open, |(still_open, ())| still_open.end..episode.end);
+        if open.is_empty() || removed.contains(open.start) {
+            continue;
+        }
+        let cycle = (breaker.open_for + wait).max(Span::from_seconds(request_gap));
+        let attempts =
+            removed.gaps(open.clone()).map(|period| tally.seconds(&period)).sum::<f64>() / cycle.seconds();
+        match clients.retries {
+            0 => tally.add_failed(trouble.cause, attempts),
+            _ => tally.outcome.retried += attempts,
+        }
+        let cycles = (open.end - open.start).nanos().div_ceil(cycle.nanos());
+        periods.push(open.start..open.start + Span::from_nanos(cycles * cycle.nanos()), ());
+    }
+    periods
+}
+
+/// From each fault of a node in service until clients have turned to the others, or the node works again. A pause or an
+/// outage that ends sooner does not count.
+fn failovers_of(
+    clients: &Clients,
+    troubles: &Troubles,
+    removed: &Periods,
+) -> impl Iterator<Item = Range<Time>> {
+    episodes(troubles).into_iter().filter_map(|(episode, first, has_failure)| {
+        let removal = removed.overlapping(episode.clone()).next().map(|(removal, ())| removal.start);
+        let is_noticed =
+            first.cause != FailureCause::FalsePositive && removal.is_none_or(|time| time > episode.start);
+        let is_hidden = clients.retries > 0 && first.symptom == Symptom::Refused;
+        let end = if is_hidden { episode.start } else { removal.unwrap_or(episode.end) };
+        (is_noticed && (has_failure || removal.is_some())).then_some(episode.start..end)
+    })
+}
+
+impl Missing {
+    fn are_all(&self, members: u32) -> bool {
+        self.in_service.iter().chain(&self.removed).sum::<i32>().unsigned_abs() == members
+    }
+
+    /// Adds what becomes of some requests.
+    fn add_requests(&self, clients: &Clients, requests: f64, tally: &mut Tally) {
+        let [failing, removed] =
+            [self.in_service, self.removed].map(|counts| f64::from(counts.iter().sum::<i32>()));
+        let in_service = f64::from(clients.members) - removed;
+        if requests == 0.0 || failing + removed == 0.0 {
+            return;
+        }
+        if in_service == 0.0 {
+            return add_by_cause(self.removed, requests, tally);
+        }
+        // Each retry goes to a node that was not tried yet.
+        let attempts = (0..=clients.retries).map(f64::from).take_while(|tried| *tried < in_service);
+        let all_fail: f64 = attempts.map(|tried| (failing - tried).max(0.0) / (in_service - tried)).product();
+        let capacity = clients.capacity.map_or(f64::INFINITY, |capacity| capacity.per_second());
+        let can_be_served = ((in_service - failing) * capacity / clients.rate.per_second()).min(1.0);
+        let served = (1.0 - all_fail).min(can_be_served);
+        if all_fail > 0.0 {
+            add_by_cause(self.in_service, requests * all_fail, tally);
+        }
+        tally.add_failed(FailureCause::Overload, requests * (1.0 - all_fail - served));
+        if served > 0.0 {
+            tally.outcome.retried += requests * (failing / in_service - all_fail) * served / (1.0 - all_fail);
+        }
+    }
+}
+
+/// Divides failed requests among the causes of these nodes.
+fn add_by_cause(nodes: [i32; FailureCause::ALL.len()], failed: f64, tally: &mut Tally) {
+    let all = f64::from(nodes.iter().sum::<i32>());
+    for (cause, count) in FailureCause::ALL.into_iter().zip(nodes) {
+        tally.add_failed(cause, failed * f64::from(count) / all);
+    }
+}

@@ -1,0 +1,101 @@
+//! The results for clients in one run.
+
+use std::ops::Range;
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::units::time::Time;
+
+/// Why a request fails.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FailureCause {
+    /// Its node has crashed or hangs, and no other has taken over yet.
+    Crash,
+    /// Its node is paused or cut off, or no leader has been elected yet.
+    Pause,
+    /// A node that worked was restarted, deposed or taken out of service.
+    FalsePositive,
+    /// The nodes in service have too little capacity.
+    Overload,
+}
+
+impl FailureCause {
+    /// All causes, in the same order.
+    pub const ALL: [FailureCause; 4] =
+        [FailureCause::Crash, FailureCause::Pause, FailureCause::FalsePositive, FailureCause::Overload];
+}
+
+/// What clients experience in one run. Requests are rates, so their numbers can have fractions.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ClientOutcome {
+    /// All requests.
+    pub requests: f64,
+    /// Those that fail, in the order of [`FailureCause::ALL`].
+    pub failed: [f64; FailureCause::ALL.len()],
+    /// Those that succeed only with a retry.
+    pub retried: f64,
+    /// Writes that an old leader accepts.
+    pub conflicting_writes: f64,
+    /// Writes of an old leader that fencing tokens reject.
+    pub rejected_writes: f64,
+    /// The faults after which requests succeeded again.
+    pub failovers: u64,
+    /// The time that this took, summed over these faults.
+    pub failover_s: f64,
+    /// The longest of these times.
+    pub longest_failover_s: f64,
+    /// The faults after which requests still failed when the run ended.
+    pub unfinished_failovers: u64,
+}
+
+impl ClientOutcome {
+    /// The failed requests of all causes.
+    pub fn failed_total(&self) -> f64 {
+        self.failed.iter().sum()
+    }
+}
+
+/// Adds up the results in the measured part of a run.
+pub(super) struct Tally {
+    /// Requests per second.
+    rate: f64,
+    measured: Range<Time>,
+    pub outcome: ClientOutcome,
+}
+
+impl Tally {
+    pub(super) fn new(rate: f64, measured: Range<Time>) -> Tally {
+        let requests = rate * (measured.end - measured.start).seconds();
+        Tally { rate, measured, outcome: ClientOutcome { requests, ..ClientOutcome::default() } }
+    }
+
+    /// The measured part of a period, in seconds.
+    pub(super) fn seconds(&self, period: &Range<Time>) -> f64 {
+        let (start, end) = (period.start.max(self.measured.start), period.end.min(self.measured.end));
+        if start < end { (end - start).seconds() } else { 0.0 }
+    }
+
+    /// The requests of all clients in a period.
+    pub(super) fn requests(&self, period: &Range<Time>) -> f64 {
+        self.rate * self.seconds(period)
+    }
+
+    pub(super) fn add_failed(&mut self, cause: FailureCause, requests: f64) {
+        self.outcome.failed[cause as usize] += requests;
+    }
+
+    /// Adds the time from a fault until requests succeed again.
+    pub(super) fn add_failover(&mut self, Range { start, end }: Range<Time>) {
+        if start < self.measured.start {
+            return;
+        }
+        let outcome = &mut self.outcome;
+        if end > self.measured.end {
+            outcome.unfinished_failovers += 1;
+        } else {
+            outcome.failovers += 1;
+            outcome.failover_s += (end - start).seconds();
+            outcome.longest_failover_s = outcome.longest_failover_s.max((end - start).seconds());
+        }
+    }
+}

@@ -1,0 +1,53 @@
+//! Failure detectors: when a silent node is suspected.
+//!
+//! To add a detector:
+//!
+//! 1. Create a file beside this one with its keys, its [`Detector`] and its [`Advice`]. [`timeout`] is the shortest
+//!    example.
+//! 2. Add a line to the list below. This also declares the module.
+//!
+//! `docs/architecture.md` contains a complete example.
+//!
+//! [`Detector`]: crate::engine::protocol::Detector
+
+mod advice;
+mod any;
+mod arrival_estimate;
+mod options;
+mod silence;
+mod window;
+
+use crate::base::units::range::MinMax;
+use crate::base::units::time::Span;
+pub(crate) use advice::{Advice, SuggestedSetting, TimeoutKey, in_one_unit, rounded_up};
+pub(crate) use any::{AnyDetector, DynDetector};
+pub(crate) use options::DetectorConfig;
+pub(crate) use silence::{SilenceBeforeSuspicion, SilenceStart, SteadyHeartbeats};
+
+crate::family! {
+    /// The detector that `kind` in the `[detector]` table names.
+    pub enum DetectorKind, a "detector" read with HeartbeatTiming, seen as dyn Advice;
+    "timeout" => timeout::Timeout,
+    "misses" => misses::Misses,
+    "phi" => phi::Phi,
+    "chen" => chen::Chen,
+    "bertier" => bertier::Bertier,
+    "percentile" => percentile::Percentile,
+}
+
+/// What a detector needs to know about the heartbeats that it will receive.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct HeartbeatTiming {
+    /// The time between two heartbeats.
+    pub interval: Span,
+    /// How long a reply may take, where nodes are probed.
+    pub probe_timeout: Option<Span>,
+    /// The shortest and longest time to the next heartbeat, where heartbeats announce it.
+    pub announced: Option<MinMax<Span>>,
+}
+
+impl HeartbeatTiming {
+    /// A heartbeat every second.
+    pub(crate) const DEFAULT: HeartbeatTiming =
+        HeartbeatTiming { interval: Span::SECOND, probe_timeout: None, announced: None };
+}

@@ -1,0 +1,129 @@
+//! What predictions and reports need to know about a detector, and which of its settings to change.
+
+use super::{DynDetector, SilenceBeforeSuspicion, SteadyHeartbeats};
+use crate::base::units::numbers::exact_seconds;
+use crate::base::units::time::Span;
+
+/// How to make a detector wait longer, or detect crashes sooner, and what can be predicted about it.
+pub(crate) trait Advice: DynDetector {
+    /// The setting that would have kept a node trusted for `extra` longer than `silence_timeout`. `interval`
+    /// is the time between heartbeats.
+    fn to_wait_longer(&self, silence_timeout: Span, extra: Span, interval: Span) -> SuggestedSetting;
+
+    /// What a lower setting saves, as a clause: `one miss fewer saves 5s`.
+    fn to_detect_sooner(&self, interval: Span) -> String;
+
+    /// The key that `hbsim tune` varies as the timeout.
+    fn timeout_key(&self) -> TimeoutKey {
+        TimeoutKey::Duration("verdict.confirm_after")
+    }
+
+    /// The shortest time to a suspicion that it can learn. That is usually the time on a perfect network.
+    fn shortest_time_to_suspicion(&self, interval: Span) -> Option<SilenceBeforeSuspicion> {
+        self.time_to_suspicion(&SteadyHeartbeats {
+            interval,
+            mean_latency: 0.0,
+            latency_deviation: 0.0,
+            loss: 0.0,
+        })
+    }
+
+    /// The time from a crash to the suspicion. `None` if it depends on the heartbeats that were received.
+    fn time_to_suspicion(&self, _steady: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
+        None
+    }
+
+    /// The memory in bytes that a history has allocated after this many heartbeats, besides its own size.
+    fn history_bytes(&self, _heartbeats: f64) -> f64 {
+        0.0
+    }
+
+    /// Whether it still needs them if it knows that no more heartbeats will arrive.
+    fn needs_history_bytes_for(&self, _heartbeats: f64) -> bool {
+        true
+    }
+
+    /// Whether its timeout depends on the heartbeats that it received.
+    fn learns(&self) -> bool {
+        false
+    }
+
+    /// Whether it counts unanswered probes instead of time.
+    fn counts_probes(&self) -> bool {
+        false
+    }
+
+    /// Whether one reply resets the count of unanswered probes.
+    fn resets_on_reply(&self) -> bool {
+        true
+    }
+}
+
+/// The key of a scenario that makes a detector wait longer.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum TimeoutKey {
+    /// The path of a duration.
+    Duration(&'static str),
+    /// A number.
+    Number {
+        /// Its path.
+        key: &'static str,
+        /// Its useful values are multiples of this.
+        step: f64,
+    },
+    /// `detector.misses` for whole intervals, and `detector.margin` for the rest.
+    MissesAndMargin,
+}
+
+/// A setting that would have prevented a wrong opinion.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct SuggestedSetting {
+    /// For a sentence: `a timeout of at least 3.42s instead of 3s`.
+    pub description: String,
+    /// For `--set`: `detector.timeout=3.42s`. `None` if no single key is sure to be enough.
+    pub assignment: Option<String>,
+}
+
+impl SuggestedSetting {
+    /// Suggests to raise the duration `key` from `current` by at least `extra`.
+    pub(crate) fn longer_duration(key: &str, current: Span, extra: Span) -> SuggestedSetting {
+        let value = in_one_unit(rounded_up(current + extra));
+        let article = if key.starts_with(['a', 'e', 'i', 'o', 'u']) { "an" } else { "a" };
+        SuggestedSetting {
+            description: format!(
+                "{article} {} of at least {value} instead of {current}",
+                key.replace('_', " ")
+            ),
+            assignment: Some(format!("detector.{key}={value}")),
+        }
+    }
+}
+
+/// Rounds up to whole milliseconds, or to whole microseconds below 100 ms.
+pub(crate) fn rounded_up(span: Span) -> Span {
+    let unit = if span >= Span::from_millis(100) { 1_000_000 } else { 1_000 };
+    Span::from_nanos(span.nanos().div_ceil(unit) * unit)
+}
+
+/// Formats a duration as one number of seconds, so that it needs no quotes in a shell.
+pub(crate) fn in_one_unit(span: Span) -> String {
+    format!("{}s", exact_seconds(span))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rounding_never_shortens_a_duration_and_prints_one_unit() {
+        for (nanos, written) in [
+            (3_420_000_001, "3.421s"),
+            (3_420_000_000, "3.42s"),
+            (90_000_000_000, "90s"),
+            (1_000_001, "0.001001s"),
+            (1, "0.000001s"),
+        ] {
+            assert_eq!(in_one_unit(rounded_up(Span::from_nanos(nanos))), written);
+        }
+    }
+}

@@ -1,0 +1,61 @@
+//! A fixed timeout: a node is suspected if no heartbeat arrives for this long.
+//!
+//! A longer timeout tolerates more lost and late heartbeats. Each second more delays detection by a second.
+
+use super::{Advice, SilenceBeforeSuspicion, SteadyHeartbeats, SuggestedSetting, TimeoutKey};
+use crate::base::config::required;
+use crate::base::units::time::{Span, Time};
+use crate::engine::protocol::{Detector, HeartbeatArrival};
+
+crate::table! {
+    /// A fixed timeout after the last heartbeat.
+    pub struct Timeout {
+        /// The timeout. Two to five intervals are usual.
+        pub timeout: Span = required("3s").above(0),
+    }
+}
+
+impl Detector for Timeout {
+    /// The time of the last heartbeat.
+    type History = Time;
+
+    fn start(&self, now: Time) -> Time {
+        now
+    }
+
+    fn heartbeat_received(&self, last: &mut Time, arrival: HeartbeatArrival) {
+        *last = arrival.counts_from;
+    }
+
+    // A detector whose deadline depends on earlier heartbeats must leave this out.
+    fn has_fixed_timeout(&self) -> bool {
+        true
+    }
+
+    fn silent_since(&self, last: &Time) -> Time {
+        *last
+    }
+
+    #[inline]
+    fn deadline(&self, last: &Time) -> Time {
+        *last + self.timeout
+    }
+}
+
+impl Advice for Timeout {
+    fn to_wait_longer(&self, _: Span, extra: Span, _: Span) -> SuggestedSetting {
+        SuggestedSetting::longer_duration("timeout", self.timeout, extra)
+    }
+
+    fn to_detect_sooner(&self, _: Span) -> String {
+        "a timeout 1s shorter saves 1s".to_owned()
+    }
+
+    fn time_to_suspicion(&self, _: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
+        Some(SilenceBeforeSuspicion::of(self.timeout))
+    }
+
+    fn timeout_key(&self) -> TimeoutKey {
+        TimeoutKey::Duration("detector.timeout")
+    }
+}

@@ -1,0 +1,130 @@
+//! Faults: crashes, pauses, partitions and other things that go wrong.
+//!
+//! To add a fault:
+//!
+//! 1. Create a file beside this one. [`crash`] is a short example.
+//! 2. Add a line to the list `crate::family! { … }` below.
+//!
+//! `docs/architecture.md` contains a complete example.
+
+mod duration;
+mod monitor_lease;
+mod recurrence;
+mod schedule;
+mod selector;
+#[cfg(test)]
+mod tests;
+mod timing;
+
+use std::ops::Range;
+
+use crate::base::config::FileLoader;
+use crate::base::units::time::{Span, Time};
+use crate::engine::protocol::cluster::Cluster;
+use crate::engine::protocol::{Fault, FaultContext, FaultEvent};
+use crate::engine::rng::RandomStreams;
+use crate::model::logs::ReplayKind;
+pub(crate) use crash::CrashProfile;
+pub(crate) use monitor_lease::apply_monitor_lease;
+pub(crate) use recurrence::Recurrence;
+pub(crate) use schedule::FaultSchedule;
+pub(crate) use selector::{NodeSet, Target};
+pub(crate) use timing::{FaultTiming, StartTimes};
+
+crate::family! {
+    /// The fault that `kind` in a `[[faults]]` table names.
+    pub enum FaultConfig, a "fault" read with FaultReadContext<'_>, seen as dyn Fault;
+    "crash" => crash::Crash,
+    "hang" => hang::Hang,
+    "pause" => pause::Pause,
+    "slow" => slow::Slow,
+    "partition" => partition::Partition,
+    "degrade" => degrade::Degrade,
+    "clock" => clock_drift::ClockDrift,
+    "replay" => replay::Replay,
+}
+
+impl FaultConfig {
+    /// Whether it is a crash, so that all nodes that are up behave as without faults.
+    pub(crate) fn is_crash(&self) -> bool {
+        matches!(self, FaultConfig::Crash(_))
+    }
+
+    /// Whether it is a crash or a hang, which observers should detect.
+    pub(crate) fn is_failure(&self) -> bool {
+        matches!(self, FaultConfig::Crash(_) | FaultConfig::Hang(_))
+    }
+
+    /// How often it starts in the whole cluster, per second, if that stands for the long term. Failures at fixed times are
+    /// only examples, and those without an end occur once.
+    pub(crate) fn long_term_rate(&self, cluster: &Cluster) -> Option<f64> {
+        let timing = match self {
+            FaultConfig::Crash(crash) => crash.schedule.timing(),
+            FaultConfig::Hang(hang) => hang.schedule.timing(),
+            _ => self.disturbance_timing()?,
+        };
+        let goes_on = timing.duration().is_some() && (timing.is_random() || !self.is_failure());
+        let period = timing.period().filter(|_| goes_on)?;
+        let targets = self.implementation().expected_events(cluster, period)
+            / 2.0
+            / timing.expected_occurrences(period);
+        Some(targets / period.seconds())
+    }
+
+    /// Whether it replays an event of this kind.
+    pub(crate) fn replays(&self, kind: ReplayKind) -> bool {
+        matches!(self, FaultConfig::Replay(replay) if replay.events.iter().any(|event| event.kind == kind))
+    }
+
+    /// When the fault disturbs living nodes or their messages; `None` for a crash.
+    pub(crate) fn disturbance_timing(&self) -> Option<&FaultTiming> {
+        match self {
+            FaultConfig::Pause(pause) => Some(pause.schedule().timing()),
+            FaultConfig::Slow(slow) => Some(slow.schedule.timing()),
+            FaultConfig::ClockDrift(drift) => Some(drift.schedule.timing()),
+            FaultConfig::Partition(partition) => Some(&partition.timing),
+            FaultConfig::Degrade(degrade) => Some(&degrade.timing),
+            _ => None,
+        }
+    }
+
+    /// What predictions need to know about crashes; the default for other faults.
+    pub(crate) fn crash_profile(&self) -> CrashProfile {
+        match self {
+            FaultConfig::Crash(crash) => crash.profile(),
+            _ => CrashProfile::default(),
+        }
+    }
+}
+
+/// What a fault needs to know about the scenario.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct FaultReadContext<'a> {
+    /// The nodes of all roles.
+    pub cluster: Cluster,
+    /// The members of each region, by name; `None` if the scenario defines them wrongly.
+    pub regions: Option<&'a [(String, Range<u32>)]>,
+    /// Whether the topology elects a leader.
+    pub has_leader: bool,
+    /// The duration of the run.
+    pub duration: Span,
+    /// Loads the files that the scenario names.
+    pub loader: &'a FileLoader,
+}
+
+/// Plans all faults of one run, sorted by time. Simultaneous events keep the order of the faults in the
+/// scenario.
+pub(crate) fn plan_all(
+    faults: &[FaultConfig],
+    cluster: &Cluster,
+    end: Time,
+    random_streams: RandomStreams,
+) -> Vec<(Time, FaultEvent)> {
+    let mut events: Vec<(Time, FaultEvent)> = Vec::new();
+    for (fault_index, fault) in (0..).zip(faults) {
+        let context = FaultContext { fault_index, cluster: *cluster, end, random_streams };
+        events.extend(fault.implementation().plan(&context));
+    }
+    events.sort_by_key(|(time, _)| *time);
+    events
+}

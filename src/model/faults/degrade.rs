@@ -1,0 +1,85 @@
+//! Some links lose more messages, or are slower: a damaged cable, a detour through another continent.
+
+use std::sync::Arc;
+
+use super::timing::fault_events;
+use super::{FaultReadContext, FaultTiming, NodeSet, Target};
+use crate::base::config::{TableReader, default, optional, required};
+use crate::base::units::time::{Span, Time};
+use crate::engine::protocol::cluster::Cluster;
+use crate::engine::protocol::{Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent};
+
+crate::table! {
+    /// Links have more latency or loss, but messages still pass.
+    pub struct Degrade(context: FaultReadContext<'_>) {
+        /// The nodes whose links are affected, in both directions.
+        nodes: Option<Target> = optional().such_as("n3"),
+        /// The affected links in one direction.
+        links: Option<Links> = optional().such_as("{ from = \"n0..n4\", to = \"m0\" }"),
+        /// The probability that a message is lost, in addition to the loss in `[network]`.
+        loss: f64 = default(0.0).between(0, 1).such_as("0.2"),
+        /// The factor by which the latency grows.
+        latency_factor: f64 = default(1.0).above(0).at_most(1e6).such_as("10"),
+        #[serde(flatten)]
+        pub(super) timing: FaultTiming,
+    }
+    one_of [nodes] or [links];
+    one_of [loss] or [latency_factor] or [loss latency_factor];
+    check Degrade::check;
+}
+
+crate::table! {
+    /// The links from some nodes to others, in one direction.
+    pub(crate) struct Links(context: FaultReadContext<'_>) {
+        /// The senders.
+        pub from: NodeSet = required("n0"),
+        /// The receivers.
+        pub to: NodeSet = required("m0"),
+    }
+}
+
+impl Degrade {
+    fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
+        if let Some(nodes) = &self.nodes {
+            self.timing.check_random_choice(nodes, table, context);
+        }
+    }
+
+    fn targets(&self) -> impl Iterator<Item = &Target> {
+        let ends = self.links.iter().flat_map(|links| [links.from.as_target(), links.to.as_target()]);
+        self.nodes.iter().chain(ends)
+    }
+}
+
+impl Fault for Degrade {
+    fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
+        let (links, occurrences) = match (&self.nodes, &self.links) {
+            (Some(nodes), _) => {
+                let (set, occurrences) = self.timing.occurrences_around(nodes, context);
+                (DegradedLinks::ToAndFrom(set), occurrences)
+            }
+            (None, Some(Links { from, to })) => {
+                let links = DegradedLinks::Between(from.ranges(), to.ranges());
+                (links, self.timing.network_occurrences(context))
+            }
+            (None, None) => return Vec::new(),
+        };
+        let degradation = Degradation {
+            links,
+            loss: self.loss,
+            latency_factor: self.latency_factor,
+            added_latency: Span::ZERO,
+        };
+        fault_events(occurrences, &FaultEffect::Degradation(Arc::new(degradation)))
+    }
+
+    /// An upper limit, which assumes that each node is affected separately.
+    fn expected_events(&self, cluster: &Cluster, duration: Span) -> f64 {
+        let nodes: f64 = self.targets().map(|target| f64::from(target.size(cluster))).sum();
+        2.0 * nodes * self.timing.expected_occurrences(duration)
+    }
+
+    fn affects_observers(&self, cluster: &Cluster) -> bool {
+        self.targets().any(|target| target.includes_observer(cluster))
+    }
+}

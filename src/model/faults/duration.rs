@@ -1,0 +1,54 @@
+//! The duration of a fault: fixed, or random.
+
+use serde::Serialize;
+
+use super::FaultReadContext;
+use crate::base::config::{FileLoader, FromValue, Value, ValueKind, ValuePosition, ValueType};
+use crate::base::units::time::Span;
+use crate::engine::protocol::Latency;
+use crate::engine::rng::Random;
+use crate::model::latencies::LatencyDistribution;
+
+/// A duration as the scenario gives it.
+#[derive(Clone, Debug, Serialize)]
+#[serde(untagged)]
+pub(super) enum FaultDuration {
+    Fixed(Span),
+    Random(LatencyDistribution),
+}
+
+impl FromValue<FaultReadContext<'_>> for FaultDuration {
+    fn value_type() -> ValueType {
+        let distribution = <LatencyDistribution as FromValue<FileLoader>>::value_type();
+        ValueType::AnyOf(vec![<Span as FromValue>::value_type(), distribution])
+    }
+
+    fn from_value(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        context: &FaultReadContext<'_>,
+    ) -> Option<FaultDuration> {
+        match value.kind {
+            ValueKind::Table(_) => position.read(value, context.loader).map(FaultDuration::Random),
+            _ => position.read(value, context).map(FaultDuration::Fixed),
+        }
+    }
+}
+
+impl FaultDuration {
+    /// Draws a duration. The random stream is created only if it is needed.
+    pub(super) fn sample(&self, stream: impl FnOnce() -> Random) -> Span {
+        match self {
+            FaultDuration::Fixed(duration) => *duration,
+            FaultDuration::Random(distribution) => distribution.sample(&mut stream()),
+        }
+    }
+
+    /// The distribution of the duration.
+    pub(super) fn distribution(&self) -> LatencyDistribution {
+        match self {
+            FaultDuration::Fixed(duration) => LatencyDistribution::constant(*duration),
+            FaultDuration::Random(distribution) => distribution.clone(),
+        }
+    }
+}

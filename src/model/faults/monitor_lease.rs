@@ -1,0 +1,54 @@
+//! A monitor that must itself hold a lease, or lead a quorum, loses its role in a long fault.
+//!
+//! Its verdicts then have no effect, and whoever takes the role starts all timeouts again. For the nodes that is the
+//! same as a crash and a restart of the monitor. So the plan of the faults is changed, and the engine needs no new rule.
+
+use std::collections::BTreeMap;
+
+use crate::base::units::time::Time;
+use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
+use crate::engine::protocol::{FaultEffect, FaultEvent, FaultTarget, MonitorLease, PauseScope};
+
+/// Turns each fault in which a monitor loses its lease into a crash. It lasts until a successor takes over, if there is one.
+pub(crate) fn apply_monitor_lease(plan: &mut Vec<(Time, FaultEvent)>, lease: MonitorLease, cluster: Cluster) {
+    let end_of = |(time, event): &(Time, FaultEvent)| match event {
+        FaultEvent::End { fault_id } => Some((*fault_id, *time)),
+        FaultEvent::Begin { .. } => None,
+    };
+    let ends: BTreeMap<u64, Time> = plan.iter().filter_map(end_of).collect();
+    let mut takeovers = BTreeMap::new();
+    for (start, event) in plan.iter_mut() {
+        let FaultEvent::Begin { fault_id, target, effect } = event else { continue };
+        let Some(node) = silenced_node(*target, effect, lease) else { continue };
+        let expiry = *start + lease.duration;
+        if cluster.role(node) != NodeRole::Monitor || ends.get(fault_id).is_some_and(|end| *end <= expiry) {
+            continue;
+        }
+        if !matches!(effect, FaultEffect::Crash { .. }) {
+            (*target, *effect) = (FaultTarget::Node(node), FaultEffect::Crash { refuses_connections: false });
+        }
+        if lease.has_successor {
+            takeovers.insert(*fault_id, expiry);
+        }
+    }
+    plan.retain(|event| end_of(event).is_none_or(|(fault_id, _)| !takeovers.contains_key(&fault_id)));
+    plan.extend(takeovers.into_iter().map(|(fault_id, time)| (time, FaultEvent::End { fault_id })));
+    plan.sort_by_key(|(time, _)| *time);
+}
+
+/// The node that would lose its role by this fault. Without a successor, it must be running to notice that.
+fn silenced_node(target: FaultTarget, effect: &FaultEffect, lease: MonitorLease) -> Option<NodeId> {
+    match (target, effect) {
+        (FaultTarget::Node(node), FaultEffect::Partition(_)) => Some(node),
+        (FaultTarget::Network, FaultEffect::Partition(partition)) => match &partition.sides[..] {
+            [isolated] if isolated.len() == 1 && isolated[0].len() == 1 => Some(NodeId(isolated[0].start)),
+            _ => None,
+        },
+        _ if !lease.has_successor => None,
+        (FaultTarget::Node(node), FaultEffect::Crash { .. }) => Some(node),
+        (FaultTarget::Node(node), FaultEffect::Pause(pause)) if pause.scope == PauseScope::Process => {
+            Some(node)
+        }
+        _ => None,
+    }
+}

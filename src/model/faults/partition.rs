@@ -1,0 +1,157 @@
+//! A network partition: some nodes cannot reach others, because of a failed switch or a wrong firewall rule.
+//!
+//! An isolated set of nodes is one side of the partition: its members still reach each other.
+
+use std::sync::Arc;
+
+use serde::Serialize;
+
+use super::selector::example_of_groups;
+use super::timing::fault_events;
+use super::{FaultReadContext, FaultTiming, NodeSet, Target};
+use crate::base::config::{
+    FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, default, optional,
+};
+use crate::base::units::time::{Span, Time};
+use crate::engine::protocol::cluster::{Cluster, NodeId};
+use crate::engine::protocol::{
+    BlockedDirection, Fault, FaultContext, FaultEffect, FaultEvent, NetworkPartition,
+};
+
+crate::table! {
+    /// Some nodes cannot reach others.
+    pub struct Partition(context: FaultReadContext<'_>) {
+        /// Two or more groups of nodes that cannot reach each other. Nodes in no group reach all others.
+        groups: Option<Groups> = optional().such_as("[\"n0..n4\", [\"n5..n9\", \"m0\"]]"),
+        /// Nodes that are cut off from all others. A set such as `"n0..n9"` is isolated as one group.
+        isolate: Option<Target> = optional().such_as("n0").misnamed("nodes"),
+        /// Which direction is blocked, as seen from the isolated nodes or from the first of two groups.
+        direction: BlockedDirection = default(BlockedDirection::Both),
+        #[serde(flatten)]
+        pub(super) timing: FaultTiming,
+    }
+    one_of [groups] or [isolate];
+    check Partition::check;
+}
+
+/// Groups of nodes that have no node in common.
+#[derive(Clone, Debug, Serialize)]
+#[serde(transparent)]
+struct Groups(Vec<NodeSet>);
+
+impl Keyword for BlockedDirection {}
+
+impl Partition {
+    fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
+        let groups = self.groups().len();
+        if self.direction != BlockedDirection::Both && groups > 2 {
+            let reason =
+                format!("directions \"in\" and \"out\" need exactly two groups, but there are {groups}");
+            table.report("direction", reason, "name two groups, or write direction = \"both\"");
+        }
+        let Some(isolated) = &self.isolate else { return };
+        self.timing.check_random_choice(isolated, table, context);
+        if isolated.set().is_some() && isolated.size(&context.cluster) == context.cluster.nodes() {
+            let help = "isolate fewer nodes, or each on its own: isolate = \"each\"";
+            table.report("isolate", "these are all nodes, so there is nothing to isolate them from", help);
+        }
+    }
+
+    fn groups(&self) -> &[NodeSet] {
+        self.groups.as_ref().map_or(&[], |Groups(groups)| groups)
+    }
+
+    fn targets(&self) -> impl Iterator<Item = &Target> {
+        self.groups().iter().map(NodeSet::as_target).chain(&self.isolate)
+    }
+
+    /// The monitors and other non-members that are in no group, and therefore reach all groups.
+    pub(crate) fn observers_in_no_group(&self, cluster: &Cluster) -> impl Iterator<Item = NodeId> {
+        let groups = self.groups();
+        let first = if groups.is_empty() { cluster.nodes() } else { cluster.members };
+        let named = |node: u32| groups.iter().flat_map(NodeSet::ranges).any(|range| range.contains(&node));
+        (first..cluster.nodes()).filter(move |node| !named(*node)).map(NodeId)
+    }
+
+    /// The value for `groups` with `others` added to the first group.
+    pub(crate) fn groups_with(&self, others: &[String]) -> String {
+        let quoted = |names: &[String]| {
+            let names: Vec<String> = names.iter().map(|name| format!("\"{name}\"")).collect();
+            if names.len() == 1 { names.concat() } else { format!("[{}]", names.join(", ")) }
+        };
+        let groups = self.targets().enumerate().map(|(number, group)| match number {
+            0 => quoted(&[group.names(), others].concat()),
+            _ => quoted(group.names()),
+        });
+        format!("[{}]", groups.collect::<Vec<_>>().join(", "))
+    }
+}
+
+impl FromValue<FaultReadContext<'_>> for Groups {
+    fn value_type() -> ValueType {
+        let group = <NodeSet as FromValue<FaultReadContext<'_>>>::value_type();
+        group.list(2)
+    }
+
+    fn from_value(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        context: &FaultReadContext<'_>,
+    ) -> Option<Groups> {
+        let ValueKind::List(items) = &value.kind else {
+            let reason = format!("expected a list of groups, found {}", value.kind.describe());
+            return position.report_with_help(value, reason, help(context));
+        };
+        if items.len() < 2 {
+            let reason = format!("expected at least two groups, found {}", items.len());
+            return position.report_with_help(value, reason, help(context));
+        }
+        // Reads all of them first, so that every error is reported.
+        let read: Vec<_> = items.iter().map(|item| position.read(item, context)).collect();
+        let groups: Vec<NodeSet> = read.into_iter().collect::<Option<_>>()?;
+        for (number, group) in groups.iter().map(NodeSet::as_target).enumerate() {
+            let mut earlier = groups[..number].iter().map(NodeSet::as_target);
+            if let Some(other) = earlier.find(|other| other.overlaps(group)) {
+                let (other, group) = (other.joined_names(), group.joined_names());
+                let reason = format!("`{other}` and `{group}` have a node in common");
+                let help = "put each node into one group, or use two [[faults]] tables";
+                return position.report_with_help(&items[number], reason, help);
+            }
+        }
+        Some(Groups(groups))
+    }
+}
+
+fn help(context: &FaultReadContext<'_>) -> String {
+    format!("write groups = {}, or isolate = \"n0\"", example_of_groups(context))
+}
+
+impl Fault for Partition {
+    fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
+        let (sides, occurrences) = match &self.isolate {
+            None => {
+                let sides = self.groups().iter().map(NodeSet::ranges).collect();
+                (sides, self.timing.network_occurrences(context))
+            }
+            Some(isolated) => {
+                let (set, occurrences) = self.timing.occurrences_around(isolated, context);
+                let side = (!set.is_empty()).then_some(set);
+                (side.into_iter().collect(), occurrences)
+            }
+        };
+        fault_events(
+            occurrences,
+            &FaultEffect::Partition(Arc::new(NetworkPartition { sides, direction: self.direction })),
+        )
+    }
+
+    /// An upper limit, which assumes that each node is isolated separately.
+    fn expected_events(&self, cluster: &Cluster, duration: Span) -> f64 {
+        let nodes: f64 = self.targets().map(|target| f64::from(target.size(cluster))).sum();
+        2.0 * nodes * self.timing.expected_occurrences(duration)
+    }
+
+    fn affects_observers(&self, cluster: &Cluster) -> bool {
+        self.targets().any(|target| target.includes_observer(cluster))
+    }
+}

@@ -1,0 +1,82 @@
+//! A process is paused, and continues later as if nothing had happened: garbage collection, a suspended
+//! virtual machine, a debugger.
+//!
+//! It keeps its memory. Timers and messages that were due during the pause are handled when it resumes.
+
+use serde::{Deserialize, Serialize};
+
+use super::{FaultReadContext, FaultSchedule};
+use crate::base::config::{Keyword, TableReader, default, optional};
+use crate::base::units::time::{Span, Time};
+use crate::engine::protocol::cluster::Cluster;
+use crate::engine::protocol::{
+    Fault, FaultContext, FaultEffect, FaultEvent, PauseEffect, PauseScope, ResumeOrder,
+};
+
+crate::table! {
+    /// The process is paused and then continues, as in a garbage collection or a VM migration. It keeps its memory.
+    pub struct Pause(context: FaultReadContext<'_>) {
+        #[serde(flatten)]
+        pub(super) schedule: FaultSchedule,
+        /// What is paused: the whole process, or only the application, so that heartbeats continue.
+        scope: PausedPart = default(PausedPart::Process),
+        /// How many messages can wait for the paused process. Further ones are dropped.
+        receive_buffer: Option<u32> = optional().or("no limit"),
+        /// What the process handles first after the pause. Only if the whole process is paused.
+        on_resume: Option<ResumeOrder> = optional().or("that of `[topology]`"),
+    }
+    check Pause::check;
+}
+
+/// Which threads are paused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum PausedPart {
+    /// All threads.
+    Process,
+    /// All but the thread that sends and receives heartbeats.
+    Application,
+}
+
+impl Keyword for PausedPart {}
+
+impl Pause {
+    fn check(&mut self, table: &TableReader<'_>, _: &FaultReadContext<'_>) {
+        if self.scope == PausedPart::Application && table.has("on_resume") {
+            let reason = "if only the application is paused, timers keep running";
+            table.report("on_resume", reason, "leave on_resume out, or write scope = \"process\"");
+        }
+    }
+
+    /// Which nodes are paused, when and for how long.
+    pub(crate) fn schedule(&self) -> &FaultSchedule {
+        &self.schedule
+    }
+
+    /// Whether the thread that sends and receives heartbeats keeps running.
+    pub(crate) fn keeps_heartbeats(&self) -> bool {
+        self.scope == PausedPart::Application
+    }
+}
+
+impl Fault for Pause {
+    fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
+        let pause = PauseEffect {
+            scope: match self.scope {
+                PausedPart::Process => PauseScope::Process,
+                PausedPart::Application => PauseScope::Application,
+            },
+            receive_buffer: self.receive_buffer.unwrap_or(u32::MAX),
+            on_resume: self.on_resume,
+        };
+        self.schedule.plan(&FaultEffect::Pause(pause), context)
+    }
+
+    fn expected_events(&self, cluster: &Cluster, duration: Span) -> f64 {
+        self.schedule.expected_events(cluster, duration)
+    }
+
+    fn affects_observers(&self, cluster: &Cluster) -> bool {
+        self.schedule.affects_observers(cluster)
+    }
+}

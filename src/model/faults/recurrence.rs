@@ -1,0 +1,62 @@
+//! What a fault does in the long term, whatever the duration of a run.
+
+use std::ops::Range;
+
+use super::{FaultConfig, FaultTiming, plan_all};
+use crate::base::units::time::{Span, Time};
+use crate::engine::protocol::cluster::Cluster;
+use crate::engine::protocol::{FaultEffect, FaultEvent, FaultTarget};
+use crate::engine::rng::RandomStreams;
+use crate::model::latencies::LatencyDistribution;
+
+/// A fault that disturbs living nodes again and again.
+pub(crate) struct Recurrence {
+    pub effect: FaultEffect,
+    /// The targets of each item are affected together, and independently of the others.
+    pub targets: Vec<Vec<FaultTarget>>,
+    /// The mean time after which it returns to the same targets.
+    pub period: Span,
+    pub lengths: LatencyDistribution,
+}
+
+impl FaultConfig {
+    /// `None` for crashes, for logs, and for faults that start only once.
+    pub(crate) fn recurrence(&self, cluster: Cluster, streams: RandomStreams) -> Option<Recurrence> {
+        let timing = self.disturbance_timing()?;
+        let period = timing.period()?;
+        let first = self.with_timing(timing.only_first_start())?;
+        let mut starts = Vec::new();
+        for (time, event) in plan_all(&[first], &cluster, Time::ZERO + timing.latest_start(), streams) {
+            if let FaultEvent::Begin { target, effect, .. } = event {
+                starts.push((time, target, effect));
+            }
+        }
+        let together = starts.chunk_by(|one, other| one.0 == other.0 && !timing.is_random());
+        Some(Recurrence {
+            effect: starts.first()?.2.clone(),
+            targets: together.map(|starts| starts.iter().map(|(_, target, _)| *target).collect()).collect(),
+            period,
+            lengths: timing.duration().unwrap_or(LatencyDistribution::constant(Span::LONGEST)),
+        })
+    }
+
+    /// If it lasts for the whole measured time: the same fault for a run of any duration.
+    pub(crate) fn as_permanent(&self, measured: Range<Span>) -> Option<FaultConfig> {
+        self.disturbance_timing()
+            .filter(|timing| timing.period().is_none() && !timing.is_one_off(measured))?;
+        self.with_timing(FaultTiming::ALWAYS)
+    }
+
+    fn with_timing(&self, timing: FaultTiming) -> Option<FaultConfig> {
+        let mut fault = self.clone();
+        match &mut fault {
+            FaultConfig::Pause(pause) => pause.schedule.timing = timing,
+            FaultConfig::Slow(slow) => slow.schedule.timing = timing,
+            FaultConfig::ClockDrift(drift) => drift.schedule.timing = timing,
+            FaultConfig::Partition(partition) => partition.timing = timing,
+            FaultConfig::Degrade(degrade) => degrade.timing = timing,
+            _ => return None,
+        }
+        Some(fault)
+    }
+}

@@ -1,0 +1,35 @@
+//! A node takes longer to process each message: a machine that swaps, another process that takes its CPU.
+
+use std::sync::Arc;
+
+use super::duration::FaultDuration;
+use super::{FaultReadContext, FaultSchedule};
+use crate::base::config::required;
+use crate::base::units::time::{Span, Time};
+use crate::engine::protocol::cluster::Cluster;
+use crate::engine::protocol::{Fault, FaultContext, FaultEffect, FaultEvent};
+
+crate::table! {
+    /// The node takes longer to process each message.
+    pub struct Slow(context: FaultReadContext<'_>) {
+        #[serde(flatten)]
+        pub(super) schedule: FaultSchedule,
+        /// The additional time per message.
+        added_delay: FaultDuration = required("20ms").above(0),
+    }
+}
+
+impl Fault for Slow {
+    fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
+        let effect = FaultEffect::SlowProcessing(Arc::new(self.added_delay.distribution()));
+        self.schedule.plan(&effect, context)
+    }
+
+    fn expected_events(&self, cluster: &Cluster, duration: Span) -> f64 {
+        self.schedule.expected_events(cluster, duration)
+    }
+
+    fn affects_observers(&self, cluster: &Cluster) -> bool {
+        self.schedule.affects_observers(cluster)
+    }
+}

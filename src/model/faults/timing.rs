@@ -1,0 +1,375 @@
+//! When a fault starts and how long it lasts: the keys that all faults share.
+
+use std::ops::Range;
+
+use serde::Serialize;
+
+use super::duration::FaultDuration;
+use super::selector::Selection;
+use super::{FaultReadContext, Target};
+use crate::base::config::{
+    FromValue, TableReader, Value, ValueKind, ValuePosition, ValueType, optional, required,
+};
+use crate::base::units::range::MinMax;
+use crate::base::units::time::{Span, Time};
+use crate::engine::protocol::{FaultContext, FaultEffect, FaultEvent, FaultTarget, Latency};
+use crate::engine::rng::{Random, RandomPurpose};
+use crate::model::latencies::LatencyDistribution;
+
+crate::table! {
+    /// When a fault starts, and how long it lasts.
+    pub(crate) struct FaultTiming(context: FaultReadContext<'_>) {
+        /// When the fault starts; or a random time between two.
+        at: Option<StartTime> = optional().such_as("2m"),
+        /// The fault starts again after this time.
+        every: Option<Span> = optional().above(0).such_as("10m"),
+        /// The fault occurs at random, with this mean time between failures.
+        mtbf: Option<Span> = optional().above(0).such_as("2h"),
+        /// How long the fault lasts.
+        r#for: Option<FaultDuration> = optional().above(0).or("end of the run").misnamed("duration"),
+    }
+    one_of [at] or [every] or [at every] or [mtbf];
+    check FaultTiming::check;
+}
+
+/// When a fault first starts.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize)]
+#[serde(untagged)]
+enum StartTime {
+    At(Span),
+    /// At a random time between these two.
+    Between {
+        between: MinMax<Span>,
+    },
+}
+
+/// When a fault affects a node, for calculations.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum StartTimes {
+    /// After exponentially distributed times without the fault, with this mean.
+    Random(Span),
+    /// At a time in the range `first`, and again every `every`.
+    Scheduled {
+        /// The earliest and latest time of the first occurrence.
+        first: MinMax<Span>,
+        /// `None` if it occurs once.
+        every: Option<Span>,
+    },
+}
+
+/// One occurrence of a fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct FaultOccurrence {
+    /// Unique in the scenario.
+    pub fault_id: u64,
+    /// What it affects.
+    pub target: FaultTarget,
+    /// When it starts.
+    pub start: Time,
+    /// When it ends; `None` if it lasts until the end of the run.
+    pub end: Option<Time>,
+}
+
+impl FaultTiming {
+    /// From the start of a run to its end.
+    pub(super) const ALWAYS: FaultTiming =
+        FaultTiming { at: Some(StartTime::At(Span::ZERO)), every: None, mtbf: None, r#for: None };
+
+    fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
+        let (key, latest) = match (self.at, self.every) {
+            (Some(at), _) => ("at", at.latest()),
+            (None, Some(every)) => ("every", every),
+            (None, None) => return,
+        };
+        if latest > context.duration {
+            let reason = format!("{latest} lies after the end of the run, which lasts {}", context.duration);
+            table.report(key, reason, "choose an earlier time, or a longer duration");
+        }
+    }
+
+    /// Reports an error if random nodes are chosen so often that it would take too long.
+    pub(super) fn check_random_choice(
+        &self,
+        target: &Target,
+        table: &TableReader<'_>,
+        context: &FaultReadContext<'_>,
+    ) {
+        /// Drawing more random numbers would take longer than most runs.
+        const MAX_RANDOM_NUMBERS: f64 = 1e10;
+        let (Selection::Random(_), Some(every)) = (target.selection(), self.every) else { return };
+        let count = context.duration.seconds() / every.seconds() * f64::from(context.cluster.members);
+        if count > MAX_RANDOM_NUMBERS {
+            let reason = format!("choosing nodes this often takes about {count:.0e} random numbers");
+            let help = "choose a longer interval, or use mtbf, which needs fewer random numbers";
+            table.report("every", reason, help);
+        }
+    }
+
+    /// All occurrences, for each affected node.
+    pub(crate) fn occurrences(&self, target: &Target, context: &FaultContext) -> Vec<FaultOccurrence> {
+        let together = target.set().is_some();
+        self.occurrences_at(together, |occurrence| target.affected_by(occurrence, context), context)
+    }
+
+    /// All occurrences of a network fault around these nodes. A fixed set has common occurrences, and is
+    /// returned. Otherwise each occurrence names its node, and the returned set is empty.
+    pub(crate) fn occurrences_around(
+        &self,
+        target: &Target,
+        context: &FaultContext,
+    ) -> (Vec<Range<u32>>, Vec<FaultOccurrence>) {
+        match target.set() {
+            Some(set) => (set.to_vec(), self.network_occurrences(context)),
+            None => (Vec::new(), self.occurrences(target, context)),
+        }
+    }
+
+    /// All occurrences of a fault that affects no single node.
+    pub(crate) fn network_occurrences(&self, context: &FaultContext) -> Vec<FaultOccurrence> {
+        self.occurrences_at(true, |_| vec![FaultTarget::Network], context)
+    }
+
+    /// All occurrences, where `affected` gives the targets of each. They start `together`, or each target has
+    /// its own time.
+    fn occurrences_at(
+        &self,
+        together: bool,
+        affected: impl Fn(u64) -> Vec<FaultTarget>,
+        context: &FaultContext,
+    ) -> Vec<FaultOccurrence> {
+        let mut occurrences = Vec::new();
+        if let Some(mtbf) = self.mtbf {
+            for target in affected(0) {
+                self.add_random_occurrences(mtbf, target, context, &mut occurrences);
+            }
+            return occurrences;
+        }
+        let first = self.at.unwrap_or(StartTime::At(self.every.unwrap_or(Span::ZERO)));
+        for occurrence in 0.. {
+            // Stops when the offset no longer grows.
+            let offset = self.every.map_or(Span::ZERO, |every| every.times(occurrence));
+            if Time::ZERO + first.earliest() + offset > context.end || offset == Span::LONGEST {
+                break;
+            }
+            for target in affected(occurrence) {
+                let entity = if together { context.shared_entity() } else { context.entity(target) };
+                let start = Time::ZERO + context.start_time(first, entity, occurrence) + offset;
+                if start <= context.end {
+                    let end = self.end_time(start, target, occurrence, context);
+                    occurrences.push(FaultOccurrence {
+                        fault_id: context.fault_id(occurrences.len()),
+                        target,
+                        start,
+                        end,
+                    });
+                }
+            }
+            if self.every.is_none() {
+                break;
+            }
+        }
+        occurrences
+    }
+
+    /// Adds occurrences after exponentially distributed times without the fault, with mean `mtbf`.
+    fn add_random_occurrences(
+        &self,
+        mtbf: Span,
+        target: FaultTarget,
+        context: &FaultContext,
+        occurrences: &mut Vec<FaultOccurrence>,
+    ) {
+        let mut last_end = Time::ZERO;
+        for occurrence in 0.. {
+            let uptime = -libm::log1p(-context.time(context.entity(target), occurrence)) * mtbf.seconds();
+            let start = last_end + Span::from_seconds(uptime);
+            if start > context.end {
+                return;
+            }
+            let end = self.end_time(start, target, occurrence, context);
+            occurrences.push(FaultOccurrence {
+                fault_id: context.fault_id(occurrences.len()),
+                target,
+                start,
+                end,
+            });
+            match end {
+                Some(end) if end <= context.end => last_end = end.just_after(),
+                _ => return,
+            }
+        }
+    }
+
+    fn end_time(
+        &self,
+        start: Time,
+        target: FaultTarget,
+        occurrence: u64,
+        context: &FaultContext,
+    ) -> Option<Time> {
+        let random = || context.random(RandomPurpose::FaultDuration, context.entity(target), occurrence);
+        Some(start + self.r#for.as_ref()?.sample(random))
+    }
+
+    /// The shortest duration; `None` if it lasts until the end of the run.
+    pub(super) fn min_duration(&self) -> Option<Span> {
+        Some(Span::from_seconds(self.r#for.as_ref()?.distribution().quantile(0.0)))
+    }
+
+    /// When it starts.
+    pub(crate) fn start_times(&self) -> StartTimes {
+        if let Some(mtbf) = self.mtbf {
+            return StartTimes::Random(mtbf);
+        }
+        let first = self.at.unwrap_or(StartTime::At(self.every.unwrap_or(Span::ZERO)));
+        StartTimes::Scheduled {
+            first: MinMax { min: first.earliest(), max: first.latest() },
+            every: self.every,
+        }
+    }
+
+    /// The mean time between two starts; `None` if it starts only once.
+    pub(crate) fn period(&self) -> Option<Span> {
+        self.mtbf.or(self.every)
+    }
+
+    /// The time after which it recurs regularly.
+    pub(crate) fn latest_start(&self) -> Span {
+        self.at.map_or(Span::ZERO, StartTime::latest)
+    }
+
+    /// One start for each target, not later than [`FaultTiming::latest_start`].
+    pub(super) fn only_first_start(&self) -> FaultTiming {
+        FaultTiming { at: self.at, ..FaultTiming::ALWAYS }
+    }
+
+    /// The distribution of the duration; `None` if it lasts until the end of the run.
+    pub(crate) fn duration(&self) -> Option<LatencyDistribution> {
+        self.r#for.as_ref().map(FaultDuration::distribution)
+    }
+
+    /// Whether it occurs once, and does not last for the whole measured time.
+    pub(crate) fn is_one_off(&self, measured: Range<Span>) -> bool {
+        let StartTimes::Scheduled { first: MinMax { min: earliest, max: latest }, every: None } =
+            self.start_times()
+        else {
+            return false;
+        };
+        latest > measured.start
+            || self.min_duration().is_some_and(|duration| earliest + duration < measured.end)
+    }
+
+    /// Whether it starts at random times only.
+    pub(super) fn is_random(&self) -> bool {
+        self.mtbf.is_some()
+    }
+
+    /// About how often each node is affected, for cost estimates.
+    pub(crate) fn expected_occurrences(&self, duration: Span) -> f64 {
+        match (self.mtbf, self.every, &self.r#for) {
+            (Some(_), _, None) => 1.0,
+            (Some(mtbf), _, Some(_)) => duration.seconds() / mtbf.seconds() + 1.0,
+            (None, Some(every), _) => duration.seconds() / every.seconds() + 1.0,
+            (None, None, _) => 1.0,
+        }
+    }
+}
+
+/// The events at which the occurrences start and end.
+pub(super) fn fault_events(
+    occurrences: Vec<FaultOccurrence>,
+    effect: &FaultEffect,
+) -> Vec<(Time, FaultEvent)> {
+    let mut events = Vec::with_capacity(2 * occurrences.len());
+    for FaultOccurrence { fault_id, target, start, end } in occurrences {
+        events.push((start, FaultEvent::Begin { fault_id, target, effect: effect.clone() }));
+        events.extend(end.map(|end| (end, FaultEvent::End { fault_id })));
+    }
+    events
+}
+
+/// The random numbers of a fault.
+impl FaultContext {
+    pub(super) fn entity(&self, target: FaultTarget) -> u64 {
+        match target {
+            FaultTarget::Node(node) => self.fault_index << 32 | self.cluster.random_stream_id(node),
+            FaultTarget::Leader | FaultTarget::Follower(_) | FaultTarget::Network => self.shared_entity(),
+        }
+    }
+
+    /// The id of the occurrence after `others` earlier ones.
+    pub(super) fn fault_id(&self, others: usize) -> u64 {
+        self.fault_index << 32 | others as u64
+    }
+
+    /// The random stream id for nodes that are affected together, for the leader, and for the network.
+    fn shared_entity(&self) -> u64 {
+        self.fault_index << 32 | u64::from(u32::MAX)
+    }
+
+    fn random(&self, purpose: RandomPurpose, entity: u64, occurrence: u64) -> Random {
+        self.random_streams.of(purpose).at(entity, occurrence)
+    }
+
+    /// A random number in [0, 1) that decides when an occurrence starts.
+    pub(super) fn time(&self, entity: u64, occurrence: u64) -> f64 {
+        self.random(RandomPurpose::FaultTime, entity, occurrence).fraction()
+    }
+
+    fn start_time(&self, start_time: StartTime, entity: u64, occurrence: u64) -> Span {
+        match start_time {
+            StartTime::At(at) => at,
+            StartTime::Between { between: MinMax { min: from, max: to } } => {
+                from + (to - from).fraction(self.time(entity, occurrence))
+            }
+        }
+    }
+}
+
+impl StartTime {
+    fn earliest(self) -> Span {
+        match self {
+            StartTime::At(at) | StartTime::Between { between: MinMax { min: at, .. } } => at,
+        }
+    }
+
+    fn latest(self) -> Span {
+        match self {
+            StartTime::At(at) | StartTime::Between { between: MinMax { max: at, .. } } => at,
+        }
+    }
+}
+
+crate::table! {
+    /// A random time.
+    struct RandomTime {
+        /// The earliest and the latest time.
+        between: MinMax<Span> = required("[\"1m\", \"9m\"]"),
+    }
+    check RandomTime::check;
+}
+
+impl RandomTime {
+    fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
+        let MinMax { min: from, max: to } = self.between;
+        if to < from {
+            let help = "write the earlier time first";
+            table.report("between", "the second time is before the first", help);
+        }
+    }
+}
+
+impl<C> FromValue<C> for StartTime {
+    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<StartTime> {
+        match value.kind {
+            ValueKind::Table(_) => {
+                position.read(value, context).map(|RandomTime { between }| StartTime::Between { between })
+            }
+            _ => position.read(value, context).map(StartTime::At),
+        }
+    }
+
+    fn value_type() -> ValueType {
+        ValueType::AnyOf(vec![<Span as FromValue>::value_type(), <RandomTime as FromValue>::value_type()])
+    }
+}

@@ -1,0 +1,104 @@
+//! Times by the wall clock, as logs write them.
+
+use std::fmt;
+
+use jiff::civil::DateTime;
+use jiff::tz::Offset;
+
+use super::leading_number;
+use crate::base::error::{Error, printable};
+
+/// The seconds of a day.
+pub(super) const DAY: f64 = 86_400.0;
+
+/// A time by the wall clock.
+#[derive(Clone, Copy, Debug, PartialEq, serde::Serialize)]
+pub(crate) struct Timestamp {
+    /// Seconds since 1970 in UTC.
+    pub unix: f64,
+    /// By how many seconds its time zone is ahead of UTC.
+    pub offset: f64,
+}
+
+impl Timestamp {
+    /// A Unix time between the years 2001 and 2286. Other numbers in logs are not dates.
+    pub(crate) fn from_unix(unix: f64) -> Option<Timestamp> {
+        (1e9..1e10).contains(&unix).then_some(Timestamp { unix, offset: 0.0 })
+    }
+
+    /// The time at the start of a text, and the rest: `2024-05-17T03:02:10.123+0200`, `2024-05-17 03:02`, or a Unix time.
+    /// `offset` applies if the text has no time zone.
+    pub(crate) fn leading(text: &str, offset: f64) -> Option<(Timestamp, &str)> {
+        let (year, rest) = leading_number(text)?;
+        if let Some(time) = Timestamp::from_unix(year) {
+            return Some((Timestamp { offset, ..time }, rest));
+        }
+        let (month, rest) = leading_number(rest.strip_prefix('-')?)?;
+        let (day, rest) = leading_number(rest.strip_prefix('-')?)?;
+        let (hour, rest) = leading_number(rest.strip_prefix(['T', ' '])?)?;
+        let (minute, rest) = leading_number(rest.strip_prefix(':')?)?;
+        let (second, rest) = rest.strip_prefix(':').and_then(leading_number).unwrap_or((0.0, rest));
+        let (offset, rest) = leading_zone(rest).unwrap_or((offset, rest));
+        let local =
+            DateTime::new(year as i16, month as i8, day as i8, hour as i8, minute as i8, 0, 0).ok()?;
+        let unix = Offset::UTC.to_timestamp(local).ok()?.as_second() as f64 + second - offset;
+        ((1970..2286).contains(&local.year()) && second < 61.0).then_some((Timestamp { unix, offset }, rest))
+    }
+
+    /// Reads a time from the command line.
+    pub(crate) fn parse(text: &str, offset: f64) -> Result<Timestamp, Error> {
+        match Timestamp::leading(text.trim(), offset) {
+            Some((time, "")) => Ok(time),
+            _ => Err(Error::invalid(format!("`{}` is not a time", printable(text)))
+                .with_help("write '2024-05-17 03:02:10 +02:00'")),
+        }
+    }
+
+    /// The time that is this many seconds later.
+    pub(crate) fn plus(self, seconds: f64) -> Timestamp {
+        Timestamp { unix: self.unix + seconds, ..self }
+    }
+
+    /// The date and the time in its own zone, in whole seconds.
+    fn local(self) -> DateTime {
+        let time = jiff::Timestamp::from_second((self.unix + self.offset).max(0.0) as i64);
+        Offset::UTC.to_datetime(time.unwrap_or(jiff::Timestamp::MAX))
+    }
+
+    /// The date: `2024-05-17`.
+    pub(crate) fn date(self) -> String {
+        self.local().date().to_string()
+    }
+
+    /// The time of day: `03:02:10`.
+    pub(crate) fn time_of_day(self) -> String {
+        self.local().time().to_string()
+    }
+
+    /// The time zone: `UTC`, `+02:00`.
+    pub(crate) fn zone(self) -> String {
+        let sign = if self.offset < 0.0 { '-' } else { '+' };
+        match (self.offset.abs() / 60.0) as u32 {
+            0 => "UTC".to_owned(),
+            minutes => format!("{sign}{:02}:{:02}", minutes / 60, minutes % 60),
+        }
+    }
+}
+
+impl fmt::Display for Timestamp {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {} {}", self.date(), self.time_of_day(), self.zone())
+    }
+}
+
+/// The offset of the time zone at the start of a text, and the rest: `Z`, `UTC`, `+0200`, `-05:00`.
+fn leading_zone(text: &str) -> Option<(f64, &str)> {
+    if let Some(rest) = text.strip_prefix('Z').or_else(|| text.strip_prefix(" UTC")) {
+        return Some((0.0, rest));
+    }
+    let text = text.trim_start();
+    let (hours, rest) = text.strip_prefix(['+', '-'])?.split_at_checked(2)?;
+    let (minutes, rest) = rest.trim_start_matches(':').split_at_checked(2)?;
+    let seconds = f64::from(hours.parse::<u32>().ok()? * 3600 + minutes.parse::<u32>().ok()? * 60);
+    Some((if text.starts_with('-') { -seconds } else { seconds }, rest))
+}

@@ -1,0 +1,517 @@
+//! The settings of a simulation, read from a scenario file. A [`Scenario`] is always valid.
+
+pub mod built_in;
+mod cluster_size;
+mod conditions;
+mod expectations;
+#[cfg(test)]
+mod manual_tests;
+mod network;
+mod node_selection;
+mod parameters;
+mod regions;
+mod schema;
+mod steady_state;
+mod traffic;
+mod warnings;
+
+use std::ops::Range;
+use std::path::Path;
+
+use serde::Serialize;
+
+use crate::base::config::{
+    DefaultValue, Document, FileLoader, FromValue, InputFile, InputFiles, Table, TableDeclaration,
+    TableReader, Value, ValuePosition, ValueType, default, keys_of, optional, read_document,
+};
+use crate::base::error::{Diagnostics, Error, printable};
+use crate::base::units::time::Span;
+use crate::engine::monitoring::VerdictPolicy;
+use crate::engine::protocol::Properties;
+use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
+use crate::engine::simulation::RestartPolicy;
+use crate::model::clients::{Actions, Clients, ClientsReadContext};
+use crate::model::detectors::{DetectorConfig, HeartbeatTiming};
+use crate::model::faults::{FaultConfig, FaultReadContext};
+use crate::model::topologies::{TopologyConfig, TopologyModel};
+pub(crate) use cluster_size::cluster_size_setting;
+pub(crate) use conditions::{Conditions, use_conditions_file};
+pub(crate) use expectations::Expectation;
+pub(crate) use network::{DeliveryConfig, NetworkConfig};
+pub(crate) use parameters::{Parameter, ParameterRole, Rule};
+use regions::Regions;
+pub(crate) use schema::{conditions_schema, scenario_schema};
+
+/// All settings of a simulation.
+#[derive(Clone, Debug, Serialize)]
+pub struct Scenario {
+    /// The name in tables and reports.
+    pub(crate) name: String,
+    /// The question that the scenario answers.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) about: String,
+    /// What to look for in the result.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) notice: String,
+    /// What to change next.
+    #[serde(rename = "try", skip_serializing_if = "String::is_empty")]
+    pub(crate) suggestion: String,
+    /// What a preset is based on.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub evidence: String,
+    /// The seed of all random numbers.
+    pub(crate) seed: u64,
+    /// The simulated time of each run.
+    pub(crate) duration: Span,
+    /// The time at the start of each run that is not measured.
+    pub warmup: Span,
+    /// The number of independent runs.
+    pub replications: u32,
+    /// The `[cluster]` table.
+    #[serde(rename = "cluster")]
+    pub(crate) members: ClusterConfig,
+    /// The `[topology]` table.
+    pub topology: TopologyConfig,
+    /// The `[detector]` table.
+    #[serde(skip_serializing_if = "DetectorConfig::is_disabled")]
+    pub detector: DetectorConfig,
+    /// The `[verdict]` table.
+    pub(crate) verdict: VerdictConfig,
+    /// The `[actions]` table.
+    pub(crate) actions: Option<Actions>,
+    /// The `[clients]` table.
+    pub(crate) clients: Option<Clients>,
+    /// The `[network]` table.
+    pub network: NetworkConfig,
+    /// The conditions. `network` and `faults` already include them.
+    pub(crate) conditions: Option<Conditions>,
+    /// The `[[faults]]` tables, followed by the faults of the conditions.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub faults: Vec<FaultConfig>,
+    /// The `[[expect]]` tables.
+    #[serde(rename = "expect", skip_serializing_if = "Vec::is_empty")]
+    pub(crate) expectations: Vec<Expectation>,
+    /// The `[[parameters]]` tables.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) parameters: Vec<Parameter>,
+    /// The `[[rules]]` tables.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) rules: Vec<Rule>,
+    /// The files that the scenario names, with their content.
+    #[serde(skip)]
+    pub(crate) files: Vec<InputFile>,
+}
+
+crate::table! {
+    /// The nodes.
+    pub(crate) struct ClusterConfig {
+        /// The number of nodes. They are named `n0`, `n1` and so on.
+        nodes: Option<u32> = optional().at_least(1).such_as("1000"),
+        /// The number of nodes in each region.
+        #[serde(serialize_with = "regions::serialize_regions", skip_serializing_if = "Vec::is_empty")]
+        regions: Vec<(String, Range<u32>)> = optional::<Regions>().at_least(1).such_as("{ eu = 100, us = 200 }")
+            => regions.map_or(Vec::new(), |regions| regions.0),
+    }
+    one_of [nodes] or [regions];
+}
+
+crate::table! {
+    /// When a suspected node is declared dead, and when it is trusted again.
+    #[derive(Copy)]
+    pub(crate) struct VerdictConfig(has_detector: bool) {
+        /// `None` if the topology detects failures itself.
+        #[serde(flatten)]
+        pub policy: Option<VerdictPolicy> = keys_of::<VerdictPolicy>() => has_detector.then_some(policy),
+    }
+    check VerdictConfig::check;
+}
+
+crate::table! {
+    /// The keys of a scenario that are not in a table.
+    struct ScenarioKeys(file_name: String) {
+        /// The name in tables and reports.
+        name: String = optional::<ScenarioName>().or("name of the file")
+            => name.map_or_else(|| file_name.clone(), |name| name.0),
+        /// The question that the scenario answers.
+        about: Description = default(Description::default()),
+        /// What to look for in the result.
+        notice: Description = default(Description::default()),
+        /// What to change next.
+        r#try: Description = default(Description::default()),
+        /// What the preset of a real system is based on, such as `"measured against etcd 3.4.23"`.
+        evidence: Description = default(Description::default()),
+        /// The seed of all random numbers. The same seed gives the same result on every machine.
+        seed: u64 = default(1),
+        /// The simulated time of each run.
+        duration: Span = default(Span::from_secs(600)).above(0),
+        /// The time at the start of each run that is not measured.
+        warmup: Span = default(Span::ZERO),
+        /// The number of independent runs. More give narrower 95 % intervals; 10 to 1000 are usual.
+        replications: u32 = default(1).between(1, 1_000_000),
+    }
+    check ScenarioKeys::check;
+}
+
+impl Scenario {
+    /// Reads a scenario. `loader` finds the files that it names; a folder can be passed directly.
+    pub fn read(document: &Document, loader: impl Into<FileLoader>) -> Result<Scenario, Error> {
+        let diagnostics = Diagnostics::default();
+        if document.root().get(&["sweep".to_owned()]).is_some() {
+            report_unexpected_sweep(document, &diagnostics);
+            return Err(document.error(diagnostics));
+        }
+        let document = &*parameters::resolve(document)?;
+        let loader = loader.into();
+        let scenario = read_document(document, "the scenario", &diagnostics, |table| {
+            Scenario::read_from(table, document, &loader)
+        });
+        match scenario {
+            Some(scenario) if diagnostics.count() == 0 => {
+                Ok(Scenario { files: loader.into_loaded(), ..scenario })
+            }
+            _ => Err(document.error(diagnostics)),
+        }
+    }
+
+    /// All keys of a scenario.
+    pub(crate) fn declaration() -> TableDeclaration {
+        let list = |declaration| ValueType::Table(declaration).list(0);
+        let (required, none) = (DefaultValue::Required, DefaultValue::None);
+        let without_detector = "required, except for topologies that detect failures themselves";
+        ScenarioKeys::declaration()
+            .with("cluster", "The nodes.", <ClusterConfig as FromValue>::value_type(), required.clone())
+            .with(
+                "topology",
+                "Who sends messages to whom, and who watches whom.",
+                ValueType::Table(TopologyConfig::table),
+                required,
+            )
+            .with(
+                "detector",
+                "How long a node may be silent.",
+                <DetectorConfig as FromValue<HeartbeatTiming>>::value_type(),
+                DefaultValue::Computed(without_detector),
+            )
+            .with(
+                "verdict",
+                "When a suspected node is declared dead, and when it is trusted again.",
+                <VerdictConfig as FromValue<bool>>::value_type(),
+                none.clone(),
+            )
+            .with(
+                "actions",
+                "What happens after a verdict.",
+                <Actions as FromValue>::value_type(),
+                none.clone(),
+            )
+            .with(
+                "clients",
+                "Requests to the nodes.",
+                <Clients as FromValue<ClientsReadContext>>::value_type(),
+                none.clone(),
+            )
+            .with(
+                "conditions",
+                "How the network and the processes behave.",
+                Conditions::name_or_table(),
+                none.clone(),
+            )
+            .with("network", "Latency and packet loss.", ValueType::Table(NetworkConfig::table), none.clone())
+            .with(
+                "faults",
+                "What goes wrong.",
+                list(<FaultConfig as Table<FaultReadContext<'_>>>::declaration),
+                none.clone(),
+            )
+            .with("expect", "Goals for the result.", list(<Expectation as Table>::declaration), none.clone())
+            .with(
+                "parameters",
+                "The settings of a real system.",
+                list(<Parameter as Table>::declaration),
+                none.clone(),
+            )
+            .with("rules", "Limits for these settings.", list(<Rule as Table>::declaration), none.clone())
+            .with("sweep", "Values to try.", ValueType::Settings, none)
+    }
+
+    fn read_from(table: &mut TableReader<'_>, document: &Document, loader: &FileLoader) -> Option<Scenario> {
+        let stem =
+            Path::new(&document.file().name).file_stem().map(|stem| printable(&stem.to_string_lossy()));
+        let keys = ScenarioKeys::read(table, &stem.unwrap_or_default());
+        let members =
+            table.required_table("cluster", "nodes = 1000", |table| ClusterConfig::read(table, &()));
+        let count = members.as_ref().map(ClusterConfig::node_count);
+        let regions = members.as_ref().map(|members| &members.regions[..]);
+        let topology = table.required_table("topology", "kind = \"centralized\"", |table| {
+            TopologyConfig::read_for(table, count, regions.unwrap_or_default())
+        });
+        let members_or_unknown = count.unwrap_or(UNKNOWN_NODE_COUNT);
+        let unknown = Cluster {
+            monitors: UNKNOWN_NODE_COUNT,
+            coordinators: UNKNOWN_NODE_COUNT,
+            globals: UNKNOWN_NODE_COUNT,
+            members: members_or_unknown,
+        };
+        // If one table is invalid, the others are read with plausible values, to find all errors.
+        let cluster = topology.as_ref().map_or(unknown, |topology| topology.cluster(members_or_unknown));
+        let properties = topology.as_ref().map(|topology| topology.properties(cluster));
+        let heartbeats = topology
+            .as_ref()
+            .map_or(HeartbeatTiming::DEFAULT, |topology| heartbeat_timing_of(&topology.model(cluster)));
+        let read_detector = |table: &mut TableReader<'_>| DetectorConfig::read(table, &heartbeats);
+        let has_detector = !properties.as_ref().is_some_and(Properties::detects_failures_itself);
+        let detector = match &topology {
+            Some(topology) if !has_detector => reject_detector(table, topology.kind()),
+            None if table.has("topology") => table.optional_table("detector", read_detector),
+            _ => table.required_table("detector", "kind = \"misses\"", read_detector),
+        };
+        let verdict = table.table_or_defaults("verdict", |table| VerdictConfig::read(table, &has_detector));
+        if properties.as_ref().is_some_and(|properties| properties.follows_sample)
+            && verdict.as_ref().and_then(|verdict| verdict.policy?.limit).is_some()
+        {
+            let reason = "a `limit` counts all suspected nodes, but only a sample of them is followed";
+            table.report("verdict", reason, "add follow = \"all\" to [topology], or delete the limit");
+        }
+        let context = FaultReadContext {
+            cluster,
+            regions,
+            has_leader: properties.as_ref().is_none_or(|properties| properties.elects_leader),
+            duration: keys.as_ref().map_or(Span::LONGEST, |keys| keys.duration),
+            loader,
+        };
+        let (actions, clients) = read_actions_and_clients(table, &context, properties.as_ref());
+        let conditions = table.entry("conditions").and_then(|entry| {
+            Conditions::read_name_or_table(&entry.value, &table.position("conditions"), &context)
+        });
+        let delivery = conditions.as_ref().map_or(DeliveryConfig::LOCAL_NETWORK, Conditions::delivery);
+        let network = table.table_or_defaults("network", |table| {
+            let kind = topology.as_ref().map(TopologyConfig::kind);
+            NetworkConfig::read_for(table, &context, kind.zip(properties.as_ref()), &delivery)
+        });
+        let mut faults = table.tables("faults", |table| FaultConfig::read(table, &context));
+        faults.extend(
+            conditions.iter().flat_map(|conditions| &conditions.faults).map(|named| named.fault.clone()),
+        );
+        let expectations = table.tables("expect", |table| Expectation::read(table, &()));
+        let (parameters, rules) = parameters::read_tables(table, document);
+        // `[sweep]` is removed before a scenario is read. It is requested here for suggestions.
+        table.entry("sweep");
+        let ScenarioKeys { name, about, notice, r#try, evidence, seed, duration, warmup, replications } =
+            keys?;
+        Some(Scenario {
+            name,
+            about: about.0,
+            notice: notice.0,
+            suggestion: r#try.0,
+            evidence: evidence.0,
+            seed,
+            duration,
+            warmup,
+            replications,
+            members: members?,
+            topology: topology?,
+            detector: detector?,
+            verdict: verdict?,
+            actions,
+            clients,
+            network: network?,
+            conditions,
+            faults,
+            expectations,
+            parameters,
+            rules,
+            files: Vec::new(),
+        })
+    }
+
+    /// All nodes: members, monitors and coordinators.
+    pub fn cluster(&self) -> Cluster {
+        self.topology.cluster(self.members.node_count())
+    }
+
+    /// What the engine must know about the topology before a run.
+    pub fn topology_properties(&self) -> Properties {
+        self.topology.properties(self.cluster())
+    }
+
+    /// How the topology behaves without faults.
+    pub(crate) fn topology_model(&self) -> TopologyModel {
+        self.topology.model(self.cluster())
+    }
+
+    /// How nodes are restarted after a verdict, if they are.
+    pub(crate) fn restart_policy(&self) -> Option<RestartPolicy> {
+        self.actions?.restart_policy()
+    }
+
+    /// The number of nodes whose crashes are measured.
+    pub(crate) fn watched_nodes(&self) -> u32 {
+        self.topology_properties().subjects(self.cluster())
+    }
+
+    /// The name of a node: `n12`, `m0`, `c-eu-0`, `g0`.
+    pub fn node_name(&self, node: NodeId) -> String {
+        let cluster = self.cluster();
+        match cluster.role(node) {
+            NodeRole::Coordinator => {
+                regions::coordinator_name(&self.members.regions, cluster.coordinators, cluster.number(node))
+            }
+            NodeRole::Member | NodeRole::Monitor | NodeRole::Global => cluster.name(node).to_string(),
+        }
+    }
+
+    /// The interval of heartbeats or probes.
+    pub(crate) fn heartbeat_timing(&self) -> HeartbeatTiming {
+        heartbeat_timing_of(&self.topology_model())
+    }
+
+    /// A document with all its values.
+    pub(crate) fn to_document(&self) -> Result<Document, Error> {
+        Document::parse(&self.name, &self.to_resolved_toml()?)
+    }
+
+    /// The scenario after a change to its document.
+    fn changed(&self, change: impl FnOnce(&mut Document) -> Result<(), Error>) -> Result<Scenario, Error> {
+        let mut document = self.to_document()?;
+        change(&mut document)?;
+        Scenario::read(&document, InputFiles::from_files(self.files.clone()))
+    }
+
+    /// The scenario as TOML with all defaults. Reading it again gives the same scenario.
+    pub fn to_resolved_toml(&self) -> Result<String, Error> {
+        toml::to_string(&Scenario { faults: self.own_faults().to_vec(), ..self.clone() })
+            .map_err(|error| Error::system(format!("cannot write the scenario as TOML: {error}")))
+    }
+}
+
+fn read_actions_and_clients(
+    table: &mut TableReader<'_>,
+    context: &FaultReadContext<'_>,
+    properties: Option<&Properties>,
+) -> (Option<Actions>, Option<Clients>) {
+    let actions = table.optional_table("actions", |table| Actions::read(table, &()));
+    let context =
+        ClientsReadContext { members: context.cluster.members, has_leader: context.has_leader, actions };
+    let clients = table.optional_table("clients", |table| Clients::read(table, &context));
+    if let Some(action) =
+        actions.and_then(|actions| actions.only_for_clients()).filter(|_| !table.has("clients"))
+    {
+        let help = format!("add [clients] with rate = \"100/s\", or delete {action}");
+        table.report(&format!("actions.{action}"), format!("`{action}` has no effect without clients"), help);
+    }
+    if properties.is_some_and(|properties| properties.follows_sample) {
+        for name in ["actions", "clients"].into_iter().filter(|name| table.has(name)) {
+            let reason =
+                format!("[{name}] needs the verdicts on all nodes, but only a sample of them is followed");
+            table.report(name, reason, format!("add follow = \"all\" to [topology], or delete [{name}]"));
+        }
+    }
+    (actions, clients)
+}
+
+/// Reports a sweep where a single scenario is needed. The rest is not checked, because the sweep may set required keys.
+fn report_unexpected_sweep(document: &Document, diagnostics: &Diagnostics) {
+    let origin = document.clone().remove("sweep").map(|entry| entry.key).unwrap_or_default();
+    let reason = "this file is a sweep, but a single scenario is needed";
+    let help = format!(
+        "use hbsim sweep {}, or --set 'sweep={{}}' to leave out [sweep]",
+        printable(&document.file().name)
+    );
+    diagnostics.add(&origin, reason, Some(help));
+}
+
+fn heartbeat_timing_of(topology: &TopologyModel) -> HeartbeatTiming {
+    HeartbeatTiming {
+        interval: topology.heartbeat_schedule.interval,
+        probe_timeout: topology.probe_timeout,
+        announced: topology.announced_interval,
+    }
+}
+
+/// Reports `[detector]` beside a topology that detects failures itself.
+fn reject_detector(table: &mut TableReader<'_>, kind: &str) -> Option<DetectorConfig> {
+    if table.entry("detector").is_some() {
+        let reason =
+            format!("[detector] has no effect: topology kind \"{kind}\" has its own failure detector");
+        table.report("detector", reason, "delete [detector]");
+        return None;
+    }
+    Some(DetectorConfig::disabled())
+}
+
+/// Placeholder for an invalid number of nodes.
+const UNKNOWN_NODE_COUNT: u32 = u32::MAX / 8;
+
+/// A text of limited length, without control characters.
+#[derive(Clone, Debug, Default, Serialize)]
+struct Description(String);
+
+/// A single line that is not blank.
+#[derive(Serialize)]
+struct ScenarioName(String);
+
+impl<C> FromValue<C> for Description {
+    fn value_type() -> ValueType {
+        ValueType::TEXT
+    }
+
+    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<Description> {
+        const MAX_BYTES: usize = 4_000;
+        let (text, key): (String, _) = (position.read(value, context)?, position.key());
+        if text.len() > MAX_BYTES {
+            let reason = format!("`{key}` is longer than {MAX_BYTES} bytes");
+            return position.report_with_help(value, reason, "write long texts as comments");
+        }
+        if text.chars().any(|c| c.is_control() && !"\r\n\t".contains(c)) {
+            let reason = format!("`{key}` contains control characters");
+            return position.report_with_help(value, reason, "delete them");
+        }
+        Some(Description(text))
+    }
+}
+
+impl<C> FromValue<C> for ScenarioName {
+    fn value_type() -> ValueType {
+        ValueType::Text { noun: "text", pattern: Some(r"\S") }
+    }
+
+    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<ScenarioName> {
+        let Description(name) = position.read(value, context)?;
+        if name.trim().is_empty() {
+            let help = "write a name, or delete the key to use the name of the file";
+            return position.report_with_help(value, "the name is empty", help);
+        }
+        if name.lines().count() > 1 {
+            let help = "write longer texts into `about`";
+            return position.report_with_help(value, "the name must be a single line", help);
+        }
+        Some(ScenarioName(name))
+    }
+}
+
+impl ScenarioKeys {
+    fn check(&mut self, table: &TableReader<'_>, _: &String) {
+        let (warmup, duration) = (self.warmup, self.duration);
+        if warmup >= duration {
+            let reason = format!("warmup ({warmup}) must be shorter than duration ({duration})");
+            table.report("warmup", reason, "shorten warmup, or increase duration");
+        }
+    }
+}
+
+impl ClusterConfig {
+    /// The number of members.
+    pub(crate) fn node_count(&self) -> u32 {
+        self.nodes.unwrap_or_else(|| self.regions.last().map_or(0, |(_, members)| members.end))
+    }
+}
+
+impl VerdictConfig {
+    fn check(&mut self, table: &TableReader<'_>, has_detector: &bool) {
+        let keys = <VerdictPolicy as Table>::declaration().keys;
+        for key in keys.into_iter().map(|key| key.name).filter(|key| !has_detector && table.has(key)) {
+            let reason = format!("`{key}` has no effect: the topology has its own failure detector");
+            table.report(key, reason, "delete it");
+        }
+    }
+}

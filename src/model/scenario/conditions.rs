@@ -1,0 +1,193 @@
+//! Conditions: how the network and the processes behave, independently of a cluster.
+
+use super::built_in::{self, BuiltIn, CONDITIONS};
+use super::{DeliveryConfig, Description, Scenario};
+use crate::base::config::{
+    Document, FileLoader, FromValue, Value, ValueKind, ValuePosition, ValueType, default, optional, required,
+};
+use crate::base::error::{Error, SourceLocation};
+use crate::base::units::time::Span;
+use crate::engine::protocol::Latency;
+use crate::model::faults::{FaultConfig, FaultReadContext};
+use crate::model::latencies::LatencyDistribution;
+
+crate::table! {
+    /// How the network and the processes behave.
+    pub(crate) struct Conditions(context: FaultReadContext<'_>) {
+        /// A short name.
+        pub name: String = required::<Description>("office") => name.0,
+        /// The words with which results name the conditions, such as `"in a cloud zone"`.
+        pub about: String = optional::<Description>().or("`\"in NAME\"`")
+            => about.map_or_else(|| format!("in {name}"), |about| about.0),
+        /// What was measured, and what the measurements cannot show.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        pub notes: Vec<String> = default(Vec::<Description>::new()) => notes.into_iter().map(|note| note.0).collect(),
+        /// The default of `latency` in `[network]`.
+        pub latency: Option<LatencyDistribution> = optional().or("1 ms"),
+        /// The default of `loss` in `[network]`.
+        pub loss: f64 = default(0.0).between(0, 1),
+        /// How many lost pings `loss` is calculated from, if it was measured.
+        pub single_losses: Option<u32> = optional(),
+        /// Whether the rates of its faults are estimates.
+        pub estimated: bool = default(false),
+        /// Faults in addition to those of the scenario.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        pub faults: Vec<NamedFault> = default(Vec::new()),
+    }
+}
+
+crate::table! {
+    /// A fault of conditions.
+    pub(crate) struct NamedFault(context: FaultReadContext<'_>) {
+        /// What results call it, such as `"host updates"`.
+        pub name: String = required::<Description>("host updates") => name.0,
+        /// What happens.
+        #[serde(flatten)]
+        pub fault: FaultConfig,
+    }
+}
+
+impl Conditions {
+    /// What the key `conditions` of a scenario can be.
+    pub(super) fn name_or_table() -> ValueType {
+        let names = ValueType::OneOf(CONDITIONS.iter().map(BuiltIn::stem).collect());
+        ValueType::AnyOf(vec![names, Conditions::value_type()])
+    }
+
+    /// Reads the name of built-in conditions, or a table.
+    pub(super) fn read_name_or_table(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        context: &FaultReadContext<'_>,
+    ) -> Option<Conditions> {
+        let built_in = match &value.kind {
+            ValueKind::Table(_) => return position.read(value, context),
+            ValueKind::Text(name) => built_in::find_conditions(name),
+            _ => None,
+        };
+        let Some(built_in) = built_in else { return position.mismatch(value, Conditions::name_or_table()) };
+        let document = Document::parse(built_in.name, built_in.text).expect("built-in conditions are TOML");
+        position.read(document.root(), context)
+    }
+
+    /// The defaults of `[network]`.
+    pub(super) fn delivery(&self) -> DeliveryConfig {
+        let mut delivery = DeliveryConfig::LOCAL_NETWORK;
+        delivery.latency = self.latency.clone().unwrap_or(delivery.latency);
+        delivery.loss = self.loss;
+        delivery
+    }
+}
+
+/// Replaces the conditions of a scenario by built-in ones. Its `[network]` loses its own latency and packet loss.
+fn use_conditions(document: &mut Document, name: &str) -> Result<(), Error> {
+    replace_conditions(document, name, ValueKind::Text(name.to_owned()))
+}
+
+/// The same with the text of a conditions file.
+pub(crate) fn use_conditions_file(document: &mut Document, name: &str, text: &str) -> Result<(), Error> {
+    replace_conditions(document, name, Document::parse(name, text)?.root().kind.clone())
+}
+
+fn replace_conditions(document: &mut Document, name: &str, kind: ValueKind) -> Result<(), Error> {
+    let origin = SourceLocation::Argument(format!("--in {name}").into());
+    for path in ["network.latency", "network.loss", "network.bursts"] {
+        document.remove(path);
+    }
+    document
+        .insert(&["conditions".to_owned()], Value { kind, origin: origin.clone() }, &origin)
+        .map_err(Error::invalid)
+}
+
+impl Scenario {
+    /// The same cluster in built-in conditions.
+    pub(crate) fn in_conditions(&self, name: &str) -> Result<Scenario, Error> {
+        self.changed(|document| use_conditions(document, name))
+    }
+
+    /// The faults that do not come from the conditions.
+    pub(crate) fn own_faults(&self) -> &[FaultConfig] {
+        let of_conditions = self.conditions.as_ref().map_or(0, |conditions| conditions.faults.len());
+        &self.faults[..self.faults.len().saturating_sub(of_conditions)]
+    }
+
+    /// What sentences call the fault at this position.
+    pub(crate) fn fault_name(&self, position: usize) -> String {
+        let of_conditions = position.checked_sub(self.own_faults().len()).zip(self.conditions.as_ref());
+        match of_conditions {
+            Some((position, conditions)) => conditions.faults[position].name.clone(),
+            None => format!("the {} in faults.{position}", self.faults[position].kind()),
+        }
+    }
+
+    /// Whether the rates of the faults in its conditions are estimates.
+    pub(crate) fn has_estimated_faults(&self) -> bool {
+        self.conditions.as_ref().is_some_and(|conditions| conditions.estimated)
+    }
+
+    /// Whether runs are too short for some faults: those of the conditions, and its own that a node has at most daily.
+    pub(crate) fn has_rare_faults(&self) -> bool {
+        let mut periods = self.own_faults().iter().filter_map(|fault| fault.disturbance_timing()?.period());
+        self.own_faults().len() < self.faults.len()
+            || periods.any(|period| period >= self.duration.max(Span::from_secs(86_400)))
+    }
+
+    /// Whether the runs stand for the long term: each fault has a rate, and they contain it at least ten times.
+    /// No node may stay away for good.
+    pub(crate) fn shows_long_term(&self) -> bool {
+        let simulated = self.duration.seconds() * f64::from(self.replications);
+        let is_common = |fault: &FaultConfig| {
+            fault.long_term_rate(&self.cluster()).is_some_and(|rate| rate * simulated >= 10.0)
+        };
+        let is_permanent = |fault: &FaultConfig| fault.as_permanent(self.warmup..self.duration).is_some();
+        self.restart_policy().is_none_or(|restart| restart.takes < self.duration)
+            && self.faults.iter().all(|fault| is_common(fault) || is_permanent(fault))
+    }
+
+    /// The words with which results name the conditions: `on a quiet network`.
+    pub(crate) fn conditions_text(&self) -> String {
+        /// Without conditions, a network is quiet if nothing is lost and 999 of 1000 messages are faster than this.
+        const QUIET_SECONDS: f64 = 0.05;
+        let expected = self.conditions.as_ref().map(Conditions::delivery);
+        let is_own = |delivery: &DeliveryConfig| match &expected {
+            Some(expected) => {
+                delivery.loss != expected.loss
+                    || delivery.bursts.is_some()
+                    || delivery.latency.to_string() != expected.latency.to_string()
+            }
+            None => delivery.can_lose_messages() || delivery.latency.tail(QUIET_SECONDS) > 0.001,
+        };
+        let has_faults =
+            self.own_faults().iter().any(|fault| !fault.is_failure() && !self.has_no_effect(fault));
+        let own = match (self.network.deliveries().any(is_own), has_faults) {
+            (true, true) => "network and faults",
+            (true, false) => "network",
+            (false, true) => "faults",
+            (false, false) => {
+                return self
+                    .conditions
+                    .as_ref()
+                    .map_or("on a quiet network", |conditions| &conditions.about)
+                    .to_owned();
+            }
+        };
+        match self.conditions.as_ref().filter(|conditions| conditions.name != "quiet") {
+            Some(conditions) => format!("{}, with the scenario's own {own}", conditions.about),
+            None => format!("with the scenario's own {own}"),
+        }
+    }
+}
+
+impl FromValue<FaultReadContext<'_>> for LatencyDistribution {
+    fn value_type() -> ValueType {
+        <LatencyDistribution as FromValue<FileLoader>>::value_type()
+    }
+
+    fn from_value(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        context: &FaultReadContext<'_>,
+    ) -> Option<Self> {
+        position.read(value, context.loader)
+    }
+}

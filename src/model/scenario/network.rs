@@ -1,0 +1,306 @@
+//! The `[network]` table with `[[network.links]]` and `[[network.channels]]`.
+
+mod delivery;
+
+use serde::{Deserialize, Serialize};
+
+use super::regions::{NAME_PATTERN, is_name};
+use crate::base::config::{
+    self, FromValue, Keyword, Table, TableDeclaration, TableReader, Value, ValuePosition, ValueType,
+    optional, required,
+};
+use crate::base::error::printable;
+use crate::base::units::range::MinMax;
+use crate::base::units::time::Span;
+use crate::engine::network::tcp::{ConnectionPolicy, DisconnectPolicy};
+use crate::engine::network::{LinkOverride, Network, Transport};
+use crate::engine::protocol::Properties;
+use crate::model::faults::{FaultReadContext, NodeSet};
+pub(crate) use delivery::DeliveryConfig;
+
+crate::table! {
+    /// Latency, packet loss and transport. They apply to all links in both directions.
+    pub struct NetworkConfig(context: NetworkReadContext<'_>) {
+        /// The properties of all links and channels that have no others.
+        #[serde(flatten)]
+        pub default: DeliveryConfig => context.default.clone(),
+        /// Whether heartbeats and probes share a connection, or each opens its own. Only with `"tcp"`.
+        connection: Option<ConnectionUse> = optional().or("`\"lasting\"`"),
+        /// A lasting connection is replaced if a message is stuck on it for this long.
+        reconnect_after: Option<Span> = optional().above(0).or("`\"925s\"`"),
+        /// The minimum and the maximum wait before the new connection is opened.
+        reconnect_delay: Option<MinMax<Span>> = optional().or("no wait"),
+        /// A new connection is replaced, too, if its handshake takes this long.
+        connect_timeout: Option<Span> = optional().above(0).or("`\"131s\"`"),
+        /// What an observer does when the other end closes a lasting connection.
+        pub on_disconnect: Option<DisconnectPolicy> = optional().or("`\"ignore\"`"),
+        /// How many channels must deliver heartbeats for a node to be trusted.
+        pub required_channels: Option<u32> = optional().at_least(1).or("`1`").needs("channels"),
+        /// Links with other properties. If several match a link, the last one applies.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        pub links: Vec<LinkConfig> = config::default(Vec::new()).at_most(Network::MAX_OVERRIDES as u32),
+        /// Redundant networks. Every message is sent over all of them.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        pub channels: Vec<ChannelConfig> = config::default(Vec::new()).at_most(Network::MAX_CHANNELS as u32),
+    }
+    check NetworkConfig::check;
+}
+
+/// How long a connection is used.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum ConnectionUse {
+    /// Until it fails.
+    Lasting,
+    /// For one heartbeat or probe, and its reply.
+    PerRequest,
+}
+
+impl Keyword for ConnectionUse {}
+impl Keyword for DisconnectPolicy {}
+
+crate::table! {
+    /// Other properties for some links, in one direction. Missing keys have the value from `[network]`.
+    pub struct LinkConfig(context: NetworkReadContext<'_>) {
+        /// The senders.
+        from: NodeSet = required("n3"),
+        /// The receivers.
+        to: NodeSet = required("m0"),
+        #[serde(flatten)]
+        delivery: DeliveryConfig,
+    }
+}
+
+crate::table! {
+    /// One of several redundant networks. Missing keys have the value from `[network]`.
+    pub struct ChannelConfig(context: NetworkReadContext<'_>) {
+        /// The name of the channel: letters, digits, `-` and `_`.
+        pub name: String = required::<ChannelName>("primary") => name.0,
+        /// Its properties.
+        #[serde(flatten)]
+        pub delivery: DeliveryConfig,
+    }
+}
+
+/// What the tables of the network need to know about the scenario.
+pub(crate) struct NetworkReadContext<'a> {
+    /// The nodes, and the files that the scenario names.
+    pub(super) nodes: &'a FaultReadContext<'a>,
+    /// The kind and the properties of the topology, if it is valid.
+    pub(super) topology: Option<(&'a str, &'a Properties)>,
+    /// The values of missing keys.
+    default: &'a DeliveryConfig,
+    /// Whether these are the values in the scenario.
+    default_is_valid: bool,
+}
+
+impl NetworkConfig {
+    /// All keys of the `[network]` table.
+    pub(super) fn table() -> TableDeclaration {
+        NetworkConfig::declaration().with_part(DeliveryConfig::declaration())
+    }
+
+    /// Reads the `[network]` table. `default` has the values of missing keys.
+    pub(super) fn read_for(
+        table: &mut TableReader<'_>,
+        nodes: &FaultReadContext<'_>,
+        topology: Option<(&str, &Properties)>,
+        default: &DeliveryConfig,
+    ) -> Option<NetworkConfig> {
+        let context = NetworkReadContext { nodes, topology, default, default_is_valid: true };
+        let delivery = DeliveryConfig::read(table, &context);
+        let (default, default_is_valid) = (delivery.as_ref().unwrap_or(default), delivery.is_some());
+        NetworkConfig::read(table, &NetworkReadContext { default, default_is_valid, ..context })
+    }
+
+    fn check(&mut self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
+        self.check_channels(table, context);
+        self.check_connections(table, context);
+        if self.on_disconnect.is_some() {
+            self.check_disconnect_policy(table, context);
+        }
+    }
+
+    fn check_connections(&self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
+        let has_tcp = self.deliveries().any(|delivery| delivery.transport() != Transport::Udp);
+        let reject = |key: &str, setting: &str, instead: &str| {
+            if table.has(key) {
+                table.report(
+                    key,
+                    format!("`{key}` has no effect with {setting}"),
+                    format!("write {instead}, or delete {key}; --set 'network={{}}' deletes all keys"),
+                );
+            }
+        };
+        let for_reconnecting = ["reconnect_after", "reconnect_delay", "connect_timeout"].into_iter();
+        if !has_tcp && context.default_is_valid {
+            for key in for_reconnecting.chain(["connection"]) {
+                reject(key, "transport = \"udp\"", "transport = \"tcp\"");
+            }
+        } else if self.connections().is_per_request {
+            for key in for_reconnecting.chain(["on_disconnect"]) {
+                reject(key, "connection = \"per-request\"", "connection = \"lasting\"");
+            }
+        }
+        let has_fixed_peers =
+            |topology: &Properties| !topology.relays_heartbeats && !topology.detects_failures_itself();
+        if self.connections().is_per_request
+            && context.topology.is_some_and(|(_, topology)| !has_fixed_peers(topology))
+        {
+            table.report(
+                "connection",
+                "gossip and SWIM can only use lasting connections",
+                "delete connection",
+            );
+        }
+        if self.connections().connect_timeout < Span::from_millis(10) {
+            let reason = "with such a short connect_timeout, nodes would do nothing but connect";
+            table.report("connect_timeout", reason, "write at least \"10ms\"");
+        }
+        if let Some(MinMax { min, max }) = self.reconnect_delay.filter(|delay| delay.min > delay.max) {
+            let reason = format!("the minimum wait {min} is longer than the maximum {max}");
+            table.report("reconnect_delay", reason, "write the shorter one first");
+        }
+    }
+
+    fn check_disconnect_policy(&self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
+        let has_channels = !self.channels.is_empty();
+        let has_connections = self.default.transport() != Transport::Udp && !has_channels;
+        let help = "delete on_disconnect";
+        if has_channels {
+            table.report("on_disconnect", "`on_disconnect` has no effect with [[network.channels]]", help);
+        } else if !has_connections {
+            let reason = "`on_disconnect` has no effect with transport = \"udp\", which has no connections";
+            table.report("on_disconnect", reason, "write transport = \"tcp\", or delete on_disconnect");
+        } else if let Some((kind, _)) = context.topology.filter(|(_, topology)| topology.relays_heartbeats) {
+            let reason = format!(
+                "`on_disconnect` has no effect: topology kind \"{kind}\" keeps no connections to watched nodes"
+            );
+            table.report("on_disconnect", reason, help);
+        } else if self.on_disconnect == Some(DisconnectPolicy::Probe)
+            && context.topology.is_some_and(|(_, topology)| !topology.probes_on_demand)
+        {
+            let reason =
+                "on_disconnect = \"probe\" needs topology kind \"pull\" with schedule = \"fixed-rate\"";
+            table.report("on_disconnect", reason, "write \"suspect\", or delete on_disconnect");
+        }
+    }
+
+    fn check_channels(&mut self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
+        let count = self.channels.len();
+        if count == 0 {
+            return;
+        }
+        let required = *self.required_channels.get_or_insert(1);
+        if required as usize > count {
+            let reason = format!("required_channels is {required}, but there are only {count} channels");
+            table.report("required_channels", reason, format!("write a number from 1 to {count}"));
+        }
+        if !self.links.is_empty() {
+            table.report("channels", "`channels` and `links` cannot be used together", "keep one of them");
+        }
+        for (number, ChannelConfig { name, .. }) in self.channels.iter().enumerate() {
+            if self.channels[..number].iter().any(|other| other.name == *name) {
+                let reason = format!("another channel has the name `{name}`");
+                table.report(&format!("channels.{number}.name"), reason, "choose a different name");
+            }
+        }
+        if let Some((kind, _)) = context.topology.filter(|(_, topology)| !topology.supports_channels) {
+            let reason = format!(
+                "this topology (\"{kind}\") does not support channels, which can only carry heartbeats without a reply"
+            );
+            let help = "use kind = \"centralized\" without acknowledge and standby monitors, or \"peers\" with \
+                        direction = \"push\"; or delete [[network.channels]]";
+            table.report("channels", reason, help);
+        }
+    }
+
+    /// The network for the engine.
+    pub(crate) fn to_network(&self) -> Network<'_> {
+        let links = self.links.iter().map(|link| LinkOverride {
+            from: link.from.ranges(),
+            to: link.to.ranges(),
+            link: link.delivery.to_engine(),
+        });
+        Network {
+            default_link: self.default.to_engine(),
+            overrides: links.collect(),
+            channels: self.channels.iter().map(|channel| channel.delivery.to_engine()).collect(),
+            required_channels: self.required_channels.unwrap_or(1),
+            connections: self.connections(),
+        }
+    }
+
+    /// How nodes use their TCP connections.
+    pub(crate) fn connections(&self) -> ConnectionPolicy {
+        let kernel = ConnectionPolicy::KERNEL;
+        ConnectionPolicy {
+            is_per_request: self.connection == Some(ConnectionUse::PerRequest),
+            reconnect_after: self.reconnect_after.unwrap_or(kernel.reconnect_after),
+            reconnect_delay: self.reconnect_delay.unwrap_or(kernel.reconnect_delay),
+            connect_timeout: self.connect_timeout.unwrap_or(kernel.connect_timeout),
+            on_disconnect: self.on_disconnect.unwrap_or(kernel.on_disconnect),
+        }
+    }
+
+    /// The properties of all links or channels.
+    pub(crate) fn deliveries(&self) -> impl Iterator<Item = &DeliveryConfig> {
+        let default = self.channels.is_empty().then_some(&self.default);
+        let links = self.links.iter().map(|link| &link.delivery);
+        default.into_iter().chain(links).chain(self.channels.iter().map(|channel| &channel.delivery))
+    }
+
+    /// Whether observers react when the connection to a node is closed.
+    pub(crate) fn reacts_to_close(&self) -> bool {
+        self.connections().on_disconnect != DisconnectPolicy::Ignore
+    }
+
+    /// Whether a message can be lost.
+    pub(crate) fn can_lose_messages(&self) -> bool {
+        self.deliveries().any(DeliveryConfig::can_lose_messages)
+    }
+
+    /// The latency in words.
+    pub(crate) fn describe_latency(&self) -> String {
+        if self.channels.is_empty() {
+            let exceptions = if self.links.is_empty() { "" } else { "; some links have their own latency" };
+            return format!("{}{exceptions}", self.default.latency);
+        }
+        let channels =
+            self.channels.iter().map(|channel| format!("{}: {}", channel.name, channel.delivery.latency));
+        channels.collect::<Vec<_>>().join("; ")
+    }
+}
+
+/// The name of a channel, which becomes part of column names.
+#[derive(Serialize)]
+struct ChannelName(String);
+
+impl<C> FromValue<C> for ChannelName {
+    fn value_type() -> ValueType {
+        ValueType::Text { noun: "name", pattern: Some(NAME_PATTERN) }
+    }
+
+    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<ChannelName> {
+        let name: String = position.read(value, context)?;
+        if !is_name(&name) {
+            let reason = format!("`{}` is not a valid channel name", printable(&name));
+            return position.report_with_help(value, reason, "use letters, digits, - and _");
+        }
+        Some(ChannelName(name))
+    }
+}
+
+impl FromValue<NetworkReadContext<'_>> for NodeSet {
+    fn value_type() -> ValueType {
+        <NodeSet as FromValue<FaultReadContext<'_>>>::value_type()
+    }
+
+    fn from_value(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        context: &NetworkReadContext<'_>,
+    ) -> Option<NodeSet> {
+        position.read(value, context.nodes)
+    }
+}

@@ -1,0 +1,129 @@
+//! The keys that `[network]`, `[[network.links]]` and `[[network.channels]]` have in common.
+
+use serde::{Deserialize, Serialize};
+
+use super::NetworkReadContext;
+use crate::base::config::{
+    FileLoader, FromValue, Keyword, TableReader, Value, ValueKind, ValuePosition, ValueType, optional,
+};
+use crate::base::units::time::Span;
+use crate::engine::network::{BurstLoss, LinkModel, Transport};
+use crate::model::latencies::LatencyDistribution;
+
+crate::table! {
+    /// Latency, packet loss and transport of a link or channel.
+    pub struct DeliveryConfig(context: NetworkReadContext<'_>) {
+        /// How long a message travels in one direction.
+        pub latency: LatencyDistribution = optional::<LatencyDistribution>().or("1 ms")
+            => latency.unwrap_or_else(|| context.default.latency.clone()),
+        /// The probability that a message is lost.
+        pub loss: f64 = optional::<f64>().between(0, 1).or("`0.0`") => loss.unwrap_or(context.default.loss),
+        /// The probability that a message arrives twice. Not with `"tcp"`.
+        pub duplicate: f64 = optional::<f64>().between(0, 1).or("`0.0`")
+            => duplicate.unwrap_or(context.default.duplicate),
+        /// Additional losses that come in bursts.
+        pub bursts: Option<BurstLoss> = optional::<BurstLoss>() => bursts.or(context.default.bursts),
+        /// Lost messages are gone, or are sent again.
+        transport: TransportKind = optional::<TransportKind>().or("`\"udp\"`")
+            => transport.unwrap_or(context.default.transport),
+        /// The first retransmission timeout. Only with `"tcp"`.
+        rto: Option<Span> = optional::<Span>().above(0).or("`\"208ms\"`") => (transport == TransportKind::Tcp)
+            .then_some(rto.or(context.default.rto).unwrap_or(Span::from_millis(208))),
+    }
+    check DeliveryConfig::check;
+}
+
+/// The transport protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum TransportKind {
+    /// Lost messages are gone.
+    Udp,
+    /// Lost messages are sent again.
+    Tcp,
+}
+
+impl Keyword for TransportKind {}
+
+impl DeliveryConfig {
+    /// A quiet local network: 1 ms latency and no loss.
+    pub(crate) const LOCAL_NETWORK: DeliveryConfig = DeliveryConfig {
+        latency: LatencyDistribution::constant(Span::from_millis(1)),
+        loss: 0.0,
+        duplicate: 0.0,
+        bursts: None,
+        transport: TransportKind::Udp,
+        rto: None,
+    };
+
+    fn check(&mut self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
+        if !context.default_is_valid && !table.has("transport") {
+            return;
+        }
+        let is_tcp = self.transport == TransportKind::Tcp;
+        if table.has("rto") && !is_tcp {
+            let reason = "`rto` has no effect with transport = \"udp\", which never sends a message again";
+            table.report("rto", reason, "write transport = \"tcp\", or delete rto");
+        }
+        if is_tcp && !table.has("duplicate") {
+            self.duplicate = 0.0;
+        }
+        if is_tcp && self.duplicate > 0.0 {
+            let reason =
+                "`duplicate` has no effect with transport = \"tcp\", which never delivers a message twice";
+            table.report("duplicate", reason, "delete duplicate, or write transport = \"udp\"");
+        }
+    }
+
+    /// The share of lost messages.
+    pub(crate) fn mean_loss(&self) -> f64 {
+        if self.transport == TransportKind::Tcp { 0.0 } else { self.packet_loss() }
+    }
+
+    /// The share of lost packets.
+    pub(crate) fn packet_loss(&self) -> f64 {
+        let in_bursts = self.bursts.map_or(0.0, |bursts| bursts.mean_loss());
+        1.0 - (1.0 - self.loss) * (1.0 - in_bursts)
+    }
+
+    /// The link for the engine.
+    pub(super) fn to_engine(&self) -> LinkModel<'_> {
+        let DeliveryConfig { latency, loss, duplicate, bursts, .. } = self;
+        LinkModel {
+            latency,
+            loss: *loss,
+            duplicate: *duplicate,
+            bursts: *bursts,
+            transport: self.transport(),
+        }
+    }
+
+    /// The transport for the engine.
+    pub(crate) fn transport(&self) -> Transport {
+        self.rto.map_or(Transport::Udp, |rto| Transport::Tcp { rto })
+    }
+
+    /// Whether a message can be lost.
+    pub(crate) fn can_lose_messages(&self) -> bool {
+        self.loss > 0.0 || self.bursts.is_some_and(|bursts| bursts.mean_loss() > 0.0)
+    }
+}
+
+impl FromValue<NetworkReadContext<'_>> for LatencyDistribution {
+    fn value_type() -> ValueType {
+        <LatencyDistribution as FromValue<FileLoader>>::value_type()
+    }
+
+    fn from_value(
+        value: &Value,
+        position: &ValuePosition<'_>,
+        context: &NetworkReadContext<'_>,
+    ) -> Option<LatencyDistribution> {
+        if let ValueKind::Table(_) = value.kind {
+            return position.read(value, context.nodes.loader);
+        }
+        let reason = format!("expected a latency distribution, found {}", value.kind.describe());
+        let help = "write latency = { kind = \"constant\", value = \"5ms\" }, or use another kind";
+        position.report_with_help(value, reason, help)
+    }
+}

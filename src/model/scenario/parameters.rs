@@ -1,0 +1,377 @@
+//! The settings of a real system, by the names in its documentation.
+//!
+//! The keys of the scenario decide what is simulated. The value of a parameter is calculated from them. Setting a
+//! parameter sets the keys that depend on it.
+
+#[cfg(test)]
+mod tests;
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Description, Scenario};
+use crate::base::config::formula::{Formula, FormulaValue, PathLookup};
+use crate::base::config::{
+    self, Document, Keyword, Table, TableReader, Value, ValueKind, closest_match, optional, parse_path,
+    read_document, required,
+};
+use crate::base::error::{Diagnostics, Error, SourceLocation, printable};
+use crate::base::units::numbers::precise_number;
+use crate::base::units::time::Span;
+
+crate::table! {
+    /// A setting of a real system.
+    pub(crate) struct Parameter {
+        /// Its name in the documentation of the system.
+        pub name: String = required::<Description>("session.timeout.ms") => name.0,
+        /// Whether `hbsim tune` varies it as the interval or as the timeout.
+        pub role: Option<ParameterRole> = optional(),
+        /// What the number 1 means, if it is a duration.
+        pub unit: Option<Span> = optional().above(0),
+        /// Its default in the system.
+        pub default: f64 = required("45000"),
+        /// Its values are multiples of this.
+        pub step: f64 = config::default(1.0).above(0),
+        /// Its lowest value.
+        pub min: Option<f64> = optional().or("`step`"),
+        /// Its highest value.
+        pub max: Option<f64> = optional(),
+        /// The key of the scenario that it stands for, or a formula of several keys.
+        equals: Formula = required("detector.timeout"),
+        /// Other keys that depend on parameters.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        sets: Vec<DependentKey> = config::default(Vec::new()),
+        /// Its line in the configuration of the system. `{}` stands for the number.
+        line: Description = required("session.timeout.ms={}"),
+        /// Where this line belongs.
+        place: Description = required("consumer.properties"),
+        /// Further lines without which it does not take effect.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        needs: Vec<NeededLine> = config::default(Vec::new()),
+        /// Its value; `None` if the scenario no longer has its keys.
+        #[serde(skip)]
+        pub value: Option<f64> => None,
+    }
+}
+
+/// What a parameter is for a search. Larger values detect crashes later.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum ParameterRole {
+    /// It decides how often messages are sent.
+    Interval,
+    /// It decides how long a node may be silent.
+    Timeout,
+}
+
+impl Keyword for ParameterRole {}
+
+crate::table! {
+    /// A key that is calculated again when a parameter in its formula is set.
+    struct DependentKey {
+        /// Its path in the scenario.
+        key: String = required("detector.check.every"),
+        /// A formula of parameters.
+        to: Formula = required("session.timeout.ms / 8"),
+    }
+}
+
+crate::table! {
+    /// A line that must be pasted together with that of a parameter.
+    struct NeededLine {
+        /// The line. `{}` stands for the number of the parameter.
+        line: Description = required("maxSessionTimeout={}"),
+        /// Where it belongs.
+        place: Option<Description> = optional().or("that of the parameter"),
+        /// A condition for parameters.
+        when: Option<Formula> = optional().or("always"),
+    }
+}
+
+crate::table! {
+    /// Values of parameters that the system refuses, or that are known to cause problems.
+    pub(crate) struct Rule {
+        /// A condition for parameters.
+        when: Formula = required("session.timeout.ms <= heartbeat.interval.ms"),
+        /// Why the system refuses these values.
+        error: Option<Description> = optional(),
+        /// What can go wrong with these values.
+        warning: Option<Description> = optional(),
+    }
+    one_of [error] or [warning];
+}
+
+/// The values of parameters, by name.
+struct Values<'a>(BTreeMap<&'a str, FormulaValue>);
+
+impl<'a> Values<'a> {
+    fn of(parameters: &'a [Parameter]) -> Values<'a> {
+        let named =
+            |parameter: &'a Parameter| Some((parameter.name.as_str(), parameter.with_unit(parameter.value?)));
+        Values(parameters.iter().filter_map(named).collect())
+    }
+}
+
+impl PathLookup for Values<'_> {
+    fn lookup(&self, steps: &[String]) -> Option<FormulaValue> {
+        self.0.get(steps.join(".").as_str()).cloned()
+    }
+}
+
+impl Rule {
+    fn applies_to(&self, values: &Values<'_>) -> bool {
+        self.when.matches(values) == Ok(Some(true))
+    }
+}
+
+impl Parameter {
+    /// A value as the system writes it: `20s`, `20000`.
+    pub(crate) fn format(&self, value: f64) -> String {
+        let rest = self.line.0.split_once("{}").map_or("", |(_, rest)| rest);
+        precise_number(value) + rest.split(|c: char| !c.is_alphabetic()).next().unwrap_or_default()
+    }
+
+    /// Its own line and those that it needs, each after its place.
+    fn lines(&self, values: &Values<'_>) -> Vec<[&str; 2]> {
+        let mut lines = vec![[self.place.0.as_str(), &self.line.0]];
+        for NeededLine { line, place, when } in &self.needs {
+            if when.as_ref().is_none_or(|when| when.matches(values) == Ok(Some(true))) {
+                lines.push([&place.as_ref().unwrap_or(&self.place).0, &line.0]);
+            }
+        }
+        lines
+    }
+
+    /// Its value, unless that is the default.
+    fn changed_value(&self) -> Option<f64> {
+        self.value.filter(|value| precise_number(*value) != precise_number(self.default))
+    }
+
+    fn with_unit(&self, number: f64) -> FormulaValue {
+        match self.unit {
+            Some(unit) => FormulaValue::Duration(libm::round(number * unit.nanos() as f64)),
+            None => FormulaValue::Number(number),
+        }
+    }
+
+    fn without_unit(&self, value: &FormulaValue) -> Option<f64> {
+        match value {
+            FormulaValue::Number(number) => Some(*number),
+            FormulaValue::Duration(nanos) => Some(nanos / self.unit?.nanos() as f64),
+            _ => None,
+        }
+    }
+
+    fn value_in(&self, document: &Document) -> Option<f64> {
+        self.without_unit(&self.equals.evaluate(document.root()).ok()??)
+    }
+
+    /// The number that the user wrote, or what is wrong with it.
+    fn accept(&self, written: &Value) -> Result<f64, String> {
+        let number = written
+            .lookup(&[])
+            .and_then(|value| self.without_unit(&value))
+            .filter(|number| number.is_finite());
+        let (min, max) = (self.min.unwrap_or(self.step), self.max.unwrap_or(f64::INFINITY));
+        let expected = match number {
+            _ if self.value.is_none() => {
+                return Err(format!("`{}` has no effect: the scenario lacks its keys", self.name));
+            }
+            None if self.unit.is_some() => "a number or a duration".to_owned(),
+            None => "a number".to_owned(),
+            Some(number) if number < min => format!("at least {}", self.format(min)),
+            Some(number) if number > max => format!("at most {}", self.format(max)),
+            Some(number) if (number / self.step - libm::round(number / self.step)).abs() > 1e-6 => {
+                format!("a multiple of {}", self.format(self.step))
+            }
+            Some(number) => return Ok(number),
+        };
+        Err(format!("`{}` must be {expected}", self.name))
+    }
+}
+
+/// Reads `[[parameters]]` and `[[rules]]`.
+pub(super) fn read_tables(table: &mut TableReader<'_>, document: &Document) -> (Vec<Parameter>, Vec<Rule>) {
+    let mut parameters = table.tables("parameters", |table| Parameter::read(table, &()));
+    let rules = table.tables("rules", |table| Rule::read(table, &()));
+    parameters.iter_mut().for_each(|parameter| parameter.value = parameter.value_in(document));
+    if !table.has_errors() {
+        check_formulas(&parameters, &rules, table.diagnostics());
+    }
+    (parameters, rules)
+}
+
+/// Reports formulas that cannot be calculated with the defaults.
+fn check_formulas(parameters: &[Parameter], rules: &[Rule], diagnostics: &Diagnostics) {
+    let defaults =
+        Values(parameters.iter().map(|one| (one.name.as_str(), one.with_unit(one.default))).collect());
+    let of_keys = parameters.iter().flat_map(|parameter| &parameter.sets).map(|dependent| &dependent.to);
+    let of_lines = parameters.iter().flat_map(|parameter| &parameter.needs).flat_map(|needed| &needed.when);
+    for formula in of_keys.chain(of_lines).chain(rules.iter().map(|rule| &rule.when)) {
+        if let Some(unknown) = formula.paths.iter().find(|path| defaults.lookup(&path.steps).is_none()) {
+            let help = format!("the parameters are {}", names(parameters));
+            diagnostics.add(
+                &formula.source.location_of(&unknown.span),
+                "this is not a parameter",
+                Some(help),
+            );
+        } else if let Err(error) = formula.evaluate(&defaults) {
+            diagnostics.add(&formula.source.location_of(&error.span), error.reason, error.help);
+        }
+    }
+}
+
+fn names(parameters: &[Parameter]) -> String {
+    parameters.iter().map(|parameter| parameter.name.as_str()).collect::<Vec<_>>().join(", ")
+}
+
+/// Replaces the parameters that a document sets by the keys that depend on them.
+pub(super) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
+    if original.root().get(&["parameters".to_owned()]).is_none() {
+        return Ok(Cow::Borrowed(original));
+    }
+    // Errors in these tables are reported when the whole scenario is read.
+    let tables = read_document(original, "", &Diagnostics::default(), |table| {
+        table.ignore_unknown_keys();
+        Some(read_tables(table, original))
+    });
+    let (mut parameters, rules) = tables.unwrap_or_default();
+    let (mut document, diagnostics) = (original.clone(), Diagnostics::default());
+    let mut origins: BTreeMap<String, SourceLocation> = BTreeMap::new();
+    for parameter in &mut parameters {
+        let Some(entry) = document.remove(&parameter.name) else { continue };
+        match parameter.accept(&entry.value) {
+            Ok(number) => {
+                parameter.value = Some(number);
+                origins.insert(parameter.name.clone(), entry.value.origin);
+            }
+            Err(reason) => {
+                let help = format!("its default is {}", parameter.format(parameter.default));
+                diagnostics.add(&entry.value.origin, reason, Some(help));
+            }
+        }
+    }
+    report_misspelt(&document, &parameters, &diagnostics);
+    let values = Values::of(&parameters);
+    let origin_in =
+        |formula: &Formula| formula.paths.iter().find_map(|path| origins.get(&path.steps.join(".")));
+    let mut set = |key: &str, value: FormulaValue, origin: &SourceLocation| {
+        let inserted = parse_path(key).and_then(|steps| match original.root().get(&steps) {
+            // A key on the command line takes precedence.
+            Some(Value { origin: SourceLocation::Argument(_), .. }) => Ok(()),
+            _ => document.insert(&steps, Value { kind: value.into_toml()?, origin: origin.clone() }, origin),
+        });
+        inserted
+            .unwrap_or_else(|reason| diagnostics.add(origin, format!("{}: {reason}", printable(key)), None));
+    };
+    for parameter in &parameters {
+        if let Some((key, origin)) = parameter.equals.as_path().zip(origins.get(&parameter.name)) {
+            set(&key, values.0[parameter.name.as_str()].clone(), origin);
+        }
+        for DependentKey { key, to } in &parameter.sets {
+            match (origin_in(to), to.evaluate(&values)) {
+                (None, _) => {}
+                (Some(origin), Ok(Some(value))) => set(key, value, origin),
+                (Some(origin), _) => {
+                    diagnostics.add(origin, format!("{} cannot be calculated", printable(key)), None)
+                }
+            }
+        }
+    }
+    // A parameter can follow another one.
+    for parameter in parameters.iter_mut().filter(|parameter| !origins.contains_key(&parameter.name)) {
+        parameter.value = parameter.value_in(&document);
+    }
+    let values = Values::of(&parameters);
+    for rule in rules.iter().filter(|rule| rule.applies_to(&values)) {
+        if let Some((origin, error)) = origin_in(&rule.when).zip(rule.error.as_ref()) {
+            diagnostics.add(origin, &error.0, Some("change one of these parameters".to_owned()));
+        }
+    }
+    if diagnostics.count() == 0 { Ok(Cow::Owned(document)) } else { Err(original.error(diagnostics)) }
+}
+
+/// Reports names on the command line that are neither parameters nor similar to a key of the scenario.
+fn report_misspelt(document: &Document, parameters: &[Parameter], diagnostics: &Diagnostics) {
+    let ValueKind::Table(entries) = &document.root().kind else { return };
+    for (key, entry) in entries.iter().filter(|(_, entry)| matches!(entry.key, SourceLocation::Argument(_))) {
+        if closest_match(key, Scenario::declaration().keys.iter().map(|known| known.name)).is_some() {
+            continue;
+        }
+        let (mut name, mut value) = (key.clone(), &entry.value);
+        while let ValueKind::Table(inner) = &value.kind
+            && let Some((step, next)) = inner.first_key_value()
+        {
+            (name, value) = (format!("{name}.{step}"), &next.value);
+        }
+        let help = match closest_match(&name, parameters.iter().map(|parameter| parameter.name.as_str())) {
+            Some(meant) => format!("did you mean `{meant}`?"),
+            None => format!("use {}, or a path such as topology.interval", names(parameters)),
+        };
+        diagnostics.add(
+            &entry.key,
+            format!("`{}` is not a parameter of this system", printable(&name)),
+            Some(help),
+        );
+    }
+}
+
+impl Scenario {
+    /// The same scenario with the defaults of the system.
+    pub(crate) fn with_default_parameters(&self) -> Result<Scenario, Error> {
+        let mut changed = self.parameters.iter().filter(|parameter| parameter.changed_value().is_some());
+        self.changed(|document| {
+            changed.try_for_each(|Parameter { name, default, .. }| document.set(&format!("{name}={default}")))
+        })
+    }
+
+    /// The parameters that differ from their defaults: `node-monitor-grace-period: 50s → 20s`.
+    pub(crate) fn changed_parameters(&self) -> Vec<String> {
+        let change = |parameter: &Parameter| {
+            let [before, after] =
+                [parameter.default, parameter.changed_value()?].map(|value| parameter.format(value));
+            Some(format!("{}: {before} → {after}", parameter.name))
+        };
+        self.parameters.iter().filter_map(change).collect()
+    }
+
+    /// The configuration of the real system: its interval, its timeout, and all other parameters that were changed.
+    pub fn lines_to_paste(&self) -> Vec<String> {
+        let (mut lines, mut last_place, values) = (Vec::new(), "", Values::of(&self.parameters));
+        for parameter in &self.parameters {
+            let value = if parameter.role.is_some() { parameter.value } else { parameter.changed_value() };
+            let Some(value) = value else { continue };
+            for [place, line] in parameter.lines(&values) {
+                if std::mem::replace(&mut last_place, place) != place {
+                    lines.push(format!("# {place}"));
+                }
+                lines.push(line.replace("{}", &precise_number(value)));
+            }
+        }
+        lines
+    }
+
+    /// What is known to be wrong with the values of the parameters, unless all have their defaults.
+    pub(crate) fn traps(&self) -> Vec<String> {
+        self.broken_rules()
+            .filter_map(|rule| Some(rule.error.as_ref().or(rule.warning.as_ref())?.0.clone()))
+            .collect()
+    }
+
+    /// Whether one of these traps depends on a parameter with one of these names, or on the key that it stands for.
+    pub(crate) fn has_trap_about(&self, names: &[&str]) -> bool {
+        let is_named = |one: &&Parameter| {
+            names.contains(&&*one.name)
+                || one.equals.paths.iter().any(|path| names.contains(&&*path.steps.join(".")))
+        };
+        let mut paths = self.broken_rules().flat_map(|rule| &rule.when.paths);
+        paths.any(|path| self.parameters.iter().filter(is_named).any(|one| one.name == path.steps.join(".")))
+    }
+
+    fn broken_rules(&self) -> impl Iterator<Item = &Rule> {
+        let (is_changed, values) = (!self.changed_parameters().is_empty(), Values::of(&self.parameters));
+        self.rules.iter().filter(move |rule| is_changed && rule.applies_to(&values))
+    }
+}

@@ -1,0 +1,112 @@
+//! The parameters of the built-in systems.
+
+use crate::base::config::Document;
+use crate::model::scenario::{Scenario, built_in};
+
+/// A system with these arguments of `--set`, separated by spaces.
+fn read(system: &str, sets: &str) -> Result<Scenario, String> {
+    let system = built_in::find(system).expect(system);
+    let mut document = Document::parse(system.name, system.text)?;
+    sets.split_whitespace().try_for_each(|set| document.set(set))?;
+    Ok(Scenario::read(&document, system.input_files())?)
+}
+
+#[test]
+fn every_parameter_agrees_with_the_keys_of_its_system() {
+    for system in built_in::SYSTEMS {
+        let unchanged = read(system.name, "").expect(system.name);
+        for parameter in &unchanged.parameters {
+            let (name, default) = (&parameter.name, parameter.default);
+            let with = |value: f64| read(system.name, &format!("{name}={value}")).expect(name);
+            assert_eq!(with(default).to_resolved_toml(), unchanged.to_resolved_toml(), "{name}");
+            // Twice as much would break a rule of the system.
+            let is_limited = ["ProbeTimeout", "leader-elect-renew-deadline", "loop_wait", "retry_timeout"]
+                .contains(&&**name);
+            let value = if is_limited { default / 2.0 } else { default * 2.0 };
+            let change = format!("{name}: {} → {}", parameter.format(default), parameter.format(value));
+            assert_eq!(with(value).changed_parameters()[0], change);
+        }
+    }
+}
+
+#[test]
+fn a_parameter_sets_the_keys_that_depend_on_it() {
+    for (system, parameters, keys) in [
+        ("kafka-consumer", "session.timeout.ms=20s", "detector.timeout=20s"),
+        ("kafka-consumer", "session.timeout.ms=20000 detector.timeout=9s", "detector.timeout=9s"),
+        ("hdfs-datanode", "dfs.heartbeat.interval=1", "topology.interval=1s detector.timeout=610s"),
+        (
+            "zookeeper-session",
+            "sessionTimeout=45s",
+            "detector.timeout=45s topology.interval=15s network.reconnect_after=15s network.connect_timeout=15s",
+        ),
+        (
+            "etcd-raft",
+            "heartbeat-interval=300 election-timeout=2s",
+            "topology.interval=300ms topology.election_timeout=['1.5s','3.3s'] detector.timeout=3.3s \
+             topology.tick=300ms network.connect_timeout=3s",
+        ),
+    ] {
+        let resolved = |sets| read(system, sets).expect(sets).to_resolved_toml();
+        assert_eq!(resolved(parameters), resolved(keys));
+    }
+}
+
+#[test]
+fn what_the_system_refuses_is_an_error() {
+    for (system, sets, error) in [
+        ("cassandra", "phi_convict_threshold=17", "must be at most 16"),
+        ("cassandra", "phi_convict_threshold=8s", "must be a number"),
+        ("cassandra", "phi=9", "use phi_convict_threshold"),
+        ("cassandra", "detector={kind='misses'} phi_convict_threshold=9", "has no effect"),
+        ("kubernetes-liveness", "periodSeconds=1500ms", "must be a multiple of 1"),
+        ("kafka-consumer", "session.timeout=20s", "did you mean `session.timeout.ms`?"),
+        ("etcd-raft", "heartbeat-interval=300", "at least 5 times heartbeat-interval"),
+        ("etcd-raft", "rules.0.when=timeout<1s", "this is not a parameter"),
+    ] {
+        let text = read(system, sets).expect_err(sets);
+        assert!(text.contains(error), "{text}");
+    }
+}
+
+#[test]
+fn mechanisms_that_cannot_work_in_a_system_are_errors() {
+    for (system, sets, error) in [
+        ("vrrp", "network.reconnect_after=1s", "has no effect with transport"),
+        ("vrrp", "topology.expiry_is_final=true", "cannot refuse a heartbeat"),
+        ("haproxy", "network.connect_timeout=1s", "has no effect with connection"),
+        ("cassandra", "network.connection=per-request", "only use lasting connections"),
+        ("elasticsearch", "network.on_disconnect=probe", "fixed-rate"),
+        ("elasticsearch", "topology.replaced_after=5s", "cannot be combined"),
+        ("etcd-raft", "network.connect_timeout=1ns", "nothing but connect"),
+        ("etcd-raft", "network.reconnect_delay=['2s','1s']", "the shorter one first"),
+        ("etcd-raft", "topology.tick=1h", "longer than the election timeout"),
+        ("etcd-raft", "topology.election_delay=5s", "before the votes are requested"),
+        ("zookeeper-quorum", "topology.pre_vote=false", "without pre-votes"),
+    ] {
+        let text = read(system, sets).expect_err(sets);
+        assert!(text.contains(error), "{text}");
+    }
+}
+
+#[test]
+fn a_needed_line_is_printed_below_its_own_place() {
+    let scenario = read("zookeeper-session", "sessionTimeout=58s").expect("it is valid");
+    assert_eq!(
+        scenario.lines_to_paste()[1..],
+        ["sessionTimeout=58000", "# zoo.cfg", "maxSessionTimeout=58000"]
+    );
+}
+
+#[test]
+fn traps_and_lines_to_paste_do_not_depend_on_how_a_value_was_set() {
+    for sets in ["node-monitor-grace-period=30s", "detector.timeout=30s"] {
+        let scenario = read("kubernetes-node", sets).expect(sets);
+        assert!(scenario.warnings()[0].contains("one dead HTTP/2 connection"));
+        assert_eq!(
+            scenario.lines_to_paste()[2..],
+            ["# kube-controller-manager", "--node-monitor-grace-period=30s"]
+        );
+    }
+    assert!(read("kubernetes-node", "node-monitor-grace-period=60").expect("valid").traps().is_empty());
+}

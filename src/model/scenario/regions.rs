@@ -1,0 +1,86 @@
+//! Regions: `regions = { us = 400, eu = 200 }` gives names to ranges of members.
+
+use std::collections::BTreeMap;
+use std::ops::{Bound, Range};
+
+use serde::{Serialize, Serializer};
+
+use crate::base::config::{FromValue, MAX_COUNT, TableEntry, Value, ValueKind, ValuePosition, ValueType};
+use crate::base::error::printable;
+
+/// The members of each region. They are numbered in the alphabetical order of the regions.
+#[derive(Clone, Debug)]
+pub(super) struct Regions(pub(super) Vec<(String, Range<u32>)>);
+
+impl<C> FromValue<C> for Regions {
+    fn value_type() -> ValueType {
+        let count = <u32 as FromValue>::value_type().with_bounds((Bound::Included(1.0), Bound::Unbounded));
+        let size = (Bound::Included(1.0), Bound::Unbounded);
+        ValueType::Map { pattern: NAME_PATTERN, item: Box::new(count), size }
+    }
+
+    fn from_value(value: &Value, position: &ValuePosition<'_>, context: &C) -> Option<Regions> {
+        let ValueKind::Table(entries) = &value.kind else {
+            let reason = format!("expected a table of regions, found {}", value.kind.describe());
+            return position.report_with_help(value, reason, "write regions = { us = 400, eu = 200 }");
+        };
+        if entries.is_empty() {
+            let help = "write regions = { us = 400, eu = 200 }";
+            return position.report_with_help(value, "`regions` is empty", help);
+        }
+        let read = |(name, entry): (&String, &TableEntry)| {
+            let count = position.read::<C, u32>(&entry.value, context);
+            if !is_name(name) {
+                let reason = format!("`{}` is not a valid region name", printable(name));
+                let help = Some("use letters, digits, - and _".to_owned());
+                position.diagnostics().add(&entry.key, reason, help);
+                return None;
+            }
+            Some((name.clone(), count?))
+        };
+        // All regions are read before the result is collected, so that every error is reported.
+        let counts: Vec<_> = entries.iter().map(read).collect();
+        let mut regions = Vec::new();
+        let mut first = 0;
+        for (name, count) in counts.into_iter().collect::<Option<Vec<_>>>()? {
+            let Some(end) = u32::checked_add(first, count).filter(|end| *end <= MAX_COUNT) else {
+                return position
+                    .report(value, format!("all regions together have more than {MAX_COUNT} nodes"));
+            };
+            regions.push((name, first..end));
+            first = end;
+        }
+        Some(Regions(regions))
+    }
+}
+
+impl Serialize for Regions {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serialize_regions(&self.0, serializer)
+    }
+}
+
+/// Whether this is a valid name for a region or a channel. Both appear in column names, regions also in selectors.
+pub(super) fn is_name(name: &str) -> bool {
+    (1..=64).contains(&name.len()) && name.chars().all(|c| c.is_alphanumeric() || c == '-' || c == '_')
+}
+
+/// The same as a regular expression for the JSON schema.
+pub(super) const NAME_PATTERN: &str = r"^[^\x00-,./:-@\[-^`{-\x7f]{1,64}$";
+
+/// The name of a coordinator: its region and its number within the region. Every region has the same number of
+/// coordinators. Without regions, all members are in a region named `all`.
+pub(super) fn coordinator_name(regions: &[(String, Range<u32>)], coordinators: u32, number: u32) -> String {
+    let per_region = coordinators / (regions.len() as u32).max(1);
+    let region = regions.get((number / per_region) as usize).map_or("all", |(name, _)| name.as_str());
+    format!("c-{region}-{}", number % per_region)
+}
+
+pub(super) fn serialize_regions<S: Serializer>(
+    regions: &[(String, Range<u32>)],
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    let counts: BTreeMap<&str, u32> =
+        regions.iter().map(|(name, members)| (name.as_str(), members.end - members.start)).collect();
+    counts.serialize(serializer)
+}

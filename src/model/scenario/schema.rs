@@ -1,0 +1,120 @@
+//! The JSON schemas of scenario files and conditions files.
+
+use serde_json::{Value, json};
+
+use super::{Conditions, Scenario};
+use crate::base::config::schema::{
+    allowed_keys, definitions, duration_pattern, has_kind, reference, required_keys,
+};
+use crate::base::config::{Document, Table};
+use crate::model::topologies::TopologyConfig;
+
+/// The schema of a scenario file, as JSON.
+pub(crate) fn scenario_schema() -> String {
+    let declaration = Scenario::declaration();
+    let mut schema = allowed_keys(&declaration);
+    schema["properties"]["sweep"] = reference("sweep");
+    let mut required = required_keys(&declaration);
+    let without_detector = json!({
+        "properties": { "topology": has_kind(&kinds_without_detector()) },
+        "required": ["topology"],
+        "additionalProperties": true,
+    });
+    required["if"] = without_detector;
+    required["then"] = json!({ "properties": { "detector": false }, "additionalProperties": true });
+    required["else"] = json!({ "required": ["detector"], "additionalProperties": true });
+    let mut definitions = definitions(&declaration);
+    definitions.insert("scenario.required".to_owned(), required);
+    definitions.insert("sweep".to_owned(), sweep());
+    definitions.insert("axis".to_owned(), axis());
+    // A sweep may set required keys.
+    schema["if"] = json!({ "required": ["sweep"], "additionalProperties": true });
+    schema["then"] = json!({ "additionalProperties": true });
+    schema["else"] = reference("scenario.required");
+    schema["definitions"] = Value::Object(definitions);
+    with_header(schema, "scenario", "hbsim scenario")
+}
+
+/// The schema of a conditions file, as JSON.
+pub(crate) fn conditions_schema() -> String {
+    let declaration = Conditions::declaration();
+    let mut schema = allowed_keys(&declaration);
+    schema["required"] = required_keys(&declaration)["required"].take();
+    schema["definitions"] = Value::Object(definitions(&declaration));
+    with_header(schema, "conditions", "hbsim conditions")
+}
+
+fn with_header(mut schema: Value, id: &str, title: &str) -> String {
+    schema["$schema"] = json!("http://json-schema.org/draft-07/schema#");
+    schema["$id"] = json!(format!("urn:hbsim:{id}"));
+    schema["title"] = json!(title);
+    format!("{schema:#}\n")
+}
+
+/// The kinds of topologies beside which `[detector]` is an error.
+fn kinds_without_detector() -> Vec<&'static str> {
+    let detects_failures = |kind: &&str| {
+        let text = format!("cluster.nodes = 9\ntopology.kind = '{kind}'");
+        let document = Document::parse("kind", &text).expect("it is TOML");
+        Scenario::read(&document, std::path::Path::new("")).is_ok()
+    };
+    TopologyConfig::KINDS.iter().copied().filter(detects_failures).collect()
+}
+
+fn text() -> Value {
+    json!({ "type": "string", "pattern": r"\S" })
+}
+
+/// `[sweep]`, whose keys are paths in the scenario.
+fn sweep() -> Value {
+    let case = json!({
+        "type": "object",
+        "description": "The values of this case, such as `\"network.loss\" = 0.1`.",
+        "additionalProperties": true,
+    });
+    json!({
+        "type": "object",
+        "description": "Values to try. Each key is a path such as `\"topology.interval\"`, and every combination of \
+                        values is simulated.",
+        "minProperties": 1,
+        "properties": {
+            "where": {
+                "description": "A condition for the combinations to simulate, such as `\"detector.timeout >= 2 * \
+                                topology.interval\"`; or a list of conditions.",
+                "anyOf": [text(), { "type": "array", "items": text(), "minItems": 1 }],
+            },
+            "cases": {
+                "type": "object",
+                "description": "Named cases: `[sweep.cases.NAME]`, and below it the values that are set together.",
+                "minProperties": 1,
+                "propertyNames": { "pattern": r"\S" },
+                "additionalProperties": case,
+            },
+        },
+        "additionalProperties": reference("axis"),
+    })
+}
+
+/// The values of one path.
+fn axis() -> Value {
+    json!({
+        "description": "The values of one path: a list such as `[\"1s\", \"2s\", \"5s\"]`, or a range such as \
+                        `\"1s..10s step 1s\"`, `\"1..5\"` or `\"100ms..10s log 5\"`.",
+        "anyOf": [
+            { "type": "array", "items": true, "minItems": 1 },
+            { "type": "string", "pattern": range_pattern() },
+            { "type": "object", "minProperties": 1, "additionalProperties": reference("axis") },
+        ],
+    })
+}
+
+/// A pattern for ranges: two numbers or two durations, and the steps between them.
+fn range_pattern() -> String {
+    let number = r"[-+]?[0-9]+(\.[0-9]+)?([eE][-+]?[0-9]+)?";
+    let duration = duration_pattern(false);
+    let duration = duration.trim_start_matches('^').trim_end_matches('$');
+    let integer = r"[-+]?[0-9]+";
+    format!(
+        r"^\s*(({integer})\s*\.\.\s*({integer})|({number})\s*\.\.\s*({number})\s*(step\s*({number})|log\s*[0-9]+)|{duration}\.\.{duration}(step{duration}|log\s*[0-9]+))\s*$"
+    )
+}

@@ -1,0 +1,293 @@
+//! Warnings about settings that are valid but probably not intended.
+
+use std::ops::Range;
+
+use super::Scenario;
+use crate::base::units::time::Span;
+use crate::engine::monitoring::{AtDeadline, PauseGuard};
+use crate::engine::protocol::Latency;
+use crate::engine::protocol::cluster::{NodeId, NodeRole};
+use crate::model::detectors::SilenceStart;
+use crate::model::faults::FaultConfig;
+use crate::model::topologies::TopologyConfig;
+
+impl Scenario {
+    /// Warnings about settings that are valid but probably not intended.
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        let mut warnings = [self.traps(), self.timeout_warnings()].concat();
+        let min_timeout = self.detector_silence().map(|silence| silence.min);
+        if let Some(timeout) =
+            min_timeout.filter(|timeout| !self.detector.is_disabled() && *timeout >= self.duration)
+        {
+            warnings.push(format!(
+                "a timeout of {} is not shorter than a run of {}: no crash can be detected",
+                self.as_written(timeout),
+                self.duration
+            ));
+        }
+        if matches!(self.topology, TopologyConfig::Hierarchical(_)) && self.members.regions.is_empty() {
+            warnings.push(
+                "the cluster has no regions, so one coordinator serves all nodes: in [cluster], replace `nodes` by \
+                 regions such as regions = { eu = 100, us = 200 }"
+                    .to_owned(),
+            );
+        }
+        warnings.extend(self.pause_guard_warning());
+        warnings.extend(self.faults.iter().filter_map(|fault| self.fault_warning(fault)));
+        if self.faults.is_empty() {
+            warnings.push("this scenario has no faults, so there is no crash to detect".to_owned());
+        }
+        warnings
+    }
+
+    /// The warnings about timeouts that expire although nothing is wrong.
+    pub(crate) fn timeout_warnings(&self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        let interval = self.heartbeat_timing().interval;
+        if let Some(silence) = self.detector_silence().filter(|_| self.has_too_short_timeout()) {
+            warnings.push(format!(
+                "a timeout of {} is too short for heartbeats every {interval}: living nodes will be declared dead \
+                 between two heartbeats",
+                self.as_written(silence.max)
+            ));
+        }
+        if let Some(timeout) = self.heartbeat_timing().probe_timeout
+            && 2.0 * self.network.default.latency.quantile(0.5) > timeout.seconds()
+        {
+            warnings.push(format!(
+                "the probe_timeout of {timeout} is shorter than most round trips: living nodes will be declared dead"
+            ));
+        }
+        warnings.extend(self.lease_warning());
+        warnings
+    }
+
+    fn lease_warning(&self) -> Option<String> {
+        let TopologyConfig::Lease(lease) = &self.topology else { return None };
+        let (deadline, time_to_stop) = (lease.renew_deadline, lease.time_to_stop());
+        if 2.0 * self.network.default.latency.quantile(0.5) > deadline.seconds() {
+            return Some(format!(
+                "the renew_deadline of {deadline} is shorter than most round trips: no node can keep the lease"
+            ));
+        }
+        let duration = self.detector_silence()?.min;
+        (duration < time_to_stop).then(|| {
+            format!("a leader that is cut off needs up to {time_to_stop} to stop, but its lease expires after {duration}: there can be two leaders")
+        })
+    }
+
+    /// Whether the timeout expires between two heartbeats, even if none is lost.
+    pub(crate) fn has_too_short_timeout(&self) -> bool {
+        let Some(silence) = self.detector_silence() else { return false };
+        let interval = self.heartbeat_timing().interval;
+        let tables = self.topology_model().cost.tables;
+        // Gossip needs about this many rounds to reach most members.
+        let rounds = libm::log(self.cluster().members.into()) / libm::log(1.0 + tables);
+        if tables > 0.0 && silence.max.seconds() < rounds * interval.seconds() {
+            return true;
+        }
+        let latency_varies = || {
+            let mut latencies = self.network.deliveries().map(|delivery| &delivery.latency);
+            latencies.any(|latency| latency.quantile(1.0) > latency.quantile(0.0))
+        };
+        silence.since == SilenceStart::LastHeartbeat
+            && (silence.max < interval || silence.max == interval && latency_varies())
+    }
+
+    /// A guard must notice all pauses that make an observer suspect living nodes.
+    fn pause_guard_warning(&self) -> Option<String> {
+        let guard = self.verdict.policy?.local_pause_guard?;
+        let timeout = self.detector_silence()?.min;
+        let PauseGuard { over, hold } = guard;
+        (over >= timeout).then(|| {
+            let key = if over == hold { "local_pause_guard" } else { "local_pause_guard.over" };
+            let timeout = self.as_written(timeout);
+            format!(
+                "an observer that was paused for longer than {timeout} suspects living nodes, but {key} = \"{over}\" \
+                 ignores pauses of up to {over}: make it shorter than {timeout}, preferably by an interval"
+            )
+        })
+    }
+
+    /// A timeout as it is written in the scenario.
+    fn as_written(&self, silence: Span) -> Span {
+        match self.detector.at_deadline {
+            AtDeadline::InTime => silence,
+            AtDeadline::Late => silence + Span::NANOSECOND,
+        }
+    }
+
+    /// A warning about a fault.
+    fn fault_warning(&self, fault: &FaultConfig) -> Option<String> {
+        match fault {
+            FaultConfig::Pause(_) if self.has_no_effect(fault) && self.clients.is_none() => {
+                Some(
+                    "a pause of the application has no effect here, because the rest of the process keeps sending \
+                     heartbeats; to change that, use topology kind \"pull\" with answered_by = \"application\""
+                        .to_owned(),
+                )
+            }
+            FaultConfig::Partition(partition) => {
+                let ungrouped = self.group_by_role(partition.observers_in_no_group(&self.cluster()));
+                let count: u32 = ungrouped.iter().map(|range| range.end - range.start).sum();
+                let names: Vec<String> = ungrouped.iter().map(|range| self.selector_for(range)).collect();
+                let (is_or_are, it_or_them) = match count {
+                0 => return None,
+                1 => ("is", "it"),
+                _ => ("are", "them"),
+                };
+                Some(format!(
+                    "{} {is_or_are} in no group of the partition and can reach all nodes: add {it_or_them} to a group, \
+                     such as groups = {}",
+                    names.join(", "),
+                    partition.groups_with(&names)
+                ))
+            }
+            _ => None,
+        }
+    }
+
+    /// Combines consecutive nodes of the same role into ranges.
+    fn group_by_role(&self, nodes: impl Iterator<Item = NodeId>) -> Vec<Range<u32>> {
+        let cluster = self.cluster();
+        let mut ranges: Vec<Range<u32>> = Vec::new();
+        for node in nodes {
+            match ranges.last_mut() {
+                Some(last)
+                    if last.end == node.0 && cluster.role(NodeId(last.start)) == cluster.role(node) =>
+                {
+                    last.end += 1;
+                }
+                _ => ranges.push(node.0..node.0 + 1),
+            }
+        }
+        ranges
+    }
+
+    /// The selector of a range of nodes of one role.
+    fn selector_for(&self, range: &Range<u32>) -> String {
+        let role = self.cluster().role(NodeId(range.start));
+        let (first, last) = (self.node_name(NodeId(range.start)), self.node_name(NodeId(range.end - 1)));
+        match role {
+            _ if first == last => first,
+            NodeRole::Monitor if *range == self.cluster().range(role) => "monitors".to_owned(),
+            NodeRole::Coordinator if *range == self.cluster().range(role) => "coordinators".to_owned(),
+            NodeRole::Global if *range == self.cluster().range(role) => "globals".to_owned(),
+            _ => format!("{first}..{last}"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::*;
+    use crate::base::config::Document;
+
+    fn warnings(topology: &str, fault: &str) -> Vec<String> {
+        let text = format!(
+            "cluster.regions = {{ eu = 4, us = 6 }}\ntopology = {{ {topology} }}\n\
+             detector = {{ kind = 'misses' }}\n[[faults]]\nat = '1m'\n{fault}"
+        );
+        let document = Document::parse("test", &text).expect("it is TOML");
+        Scenario::read(&document, Path::new("")).unwrap_or_else(|page| panic!("{page}")).warnings()
+    }
+
+    #[test]
+    fn a_hierarchy_without_regions_causes_a_warning() {
+        for (cluster, kind, is_expected) in [
+            ("nodes = 9", "hierarchical", true),
+            ("regions.eu = 9", "hierarchical", false),
+            ("nodes = 9", "centralized", false),
+        ] {
+            let text = format!("cluster.{cluster}\ntopology.kind = '{kind}'\ndetector.kind = 'misses'");
+            let document = Document::parse("test", &text).expect("it is TOML");
+            let warnings = Scenario::read(&document, Path::new("")).expect("it is valid").warnings();
+            assert_eq!(warnings.concat().contains("one coordinator serves all"), is_expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_pause_without_effect_causes_a_warning() {
+        let pause = |scope: &str| format!("kind = 'pause'\nnodes = 'n3'\nscope = '{scope}'");
+        for (topology, scope, is_expected) in [
+            ("kind = 'centralized'", "application", true),
+            ("kind = 'pull'", "application", true),
+            ("kind = 'pull', answered_by = 'application'", "application", false),
+            ("kind = 'pull'", "process", false),
+            ("kind = 'gossip'", "process", false),
+        ] {
+            let warnings = warnings(topology, &pause(scope));
+            assert_eq!(warnings.len(), usize::from(is_expected), "{topology}, {scope}: {warnings:?}");
+            assert!(warnings.iter().all(|warning| warning.contains("has no effect")), "{warnings:?}");
+        }
+    }
+
+    #[test]
+    fn an_observer_outside_all_partition_groups_causes_a_warning() {
+        let groups = |groups: &str| format!("kind = 'partition'\ngroups = {groups}");
+        let (eu, us) = ("\"region:eu\"", "\"region:us\"");
+        for (topology, fault, ungrouped) in [
+            (
+                "kind = 'centralized'",
+                groups("['region:eu', 'region:us']"),
+                Some(("m0 is", format!("[[{eu}, \"m0\"], {us}]"))),
+            ),
+            (
+                "kind = 'centralized', monitors = 4",
+                groups("['n0', ['n1', 'm0', 'm2']]"),
+                Some(("m1, m3 are", "[[\"n0\", \"m1\", \"m3\"], [\"n1\", \"m0\", \"m2\"]]".to_owned())),
+            ),
+            (
+                "kind = 'centralized', monitors = 3",
+                groups("['n0', ['n1', 'm0']]"),
+                Some(("m1..m2 are", "[[\"n0\", \"m1..m2\"], [\"n1\", \"m0\"]]".to_owned())),
+            ),
+            ("kind = 'centralized', monitors = 3", groups("['n0', ['n1', 'monitors']]"), None),
+            (
+                "kind = 'hierarchical'",
+                groups("['region:eu', 'region:us']"),
+                Some(("coordinators, g0 are", format!("[[{eu}, \"coordinators\", \"g0\"], {us}]"))),
+            ),
+            ("kind = 'hierarchical'", groups("['region:eu', ['globals', 'coordinators']]"), None),
+            ("kind = 'peers'", groups("['n0', 'n1']"), None),
+            ("kind = 'centralized'", "kind = 'partition'\nisolate = 'n3'".to_owned(), None),
+        ] {
+            let warnings_found = warnings(topology, &fault);
+            let Some((who, help)) = ungrouped else {
+                assert!(warnings_found.is_empty(), "{topology}, {fault}: {warnings_found:?}");
+                continue;
+            };
+            assert_eq!(warnings_found.len(), 1, "{topology}, {fault}: {warnings_found:?}");
+            assert!(warnings_found[0].starts_with(&format!("{who} in no group")), "{warnings_found:?}");
+            assert!(warnings_found[0].ends_with(&format!("such as groups = {help}")), "{warnings_found:?}");
+            let written = help.replace('"', "'");
+            assert_eq!(
+                warnings(topology, &groups(&written)),
+                Vec::<String>::new(),
+                "the suggested groups cause no warning"
+            );
+        }
+    }
+
+    #[test]
+    fn a_pause_guard_longer_than_the_timeout_causes_a_warning() {
+        // The timeout is three intervals of one second.
+        for (guard, is_expected) in [
+            ("'off'", false),
+            ("'2s'", false),
+            ("'2999ms'", false),
+            ("'3s'", true),
+            ("'5s'", true),
+            ("{ over = '2s', hold = '30s' }", false),
+            ("{ over = '3s', hold = '1s' }", true),
+        ] {
+            let fault =
+                format!("kind = 'pause'\nnodes = 'm0'\nfor = '4s'\n[verdict]\nlocal_pause_guard = {guard}");
+            let warnings = warnings("kind = 'centralized', interval = '1s'", &fault);
+            assert_eq!(warnings.len(), usize::from(is_expected), "{guard}: {warnings:?}");
+            assert!(warnings.iter().all(|warning| warning.contains("local_pause_guard")), "{warnings:?}");
+        }
+    }
+}

@@ -1,0 +1,224 @@
+//! An iterator over the cells of a sweep that match the conditions of `where`.
+
+use std::collections::BTreeSet;
+
+use super::Sweep;
+use crate::base::config::formula::{Formula, FormulaError, PathLookup};
+use crate::base::config::{Document, InputFiles, Value, closest_match};
+use crate::base::error::{Diagnostics, Error};
+use crate::model::scenario::Scenario;
+
+/// All selected cells with their positions. The iterator ends after the first error.
+pub struct SweepCells<'a> {
+    sweep: &'a Sweep,
+    base: &'a Document,
+    input_files: &'a InputFiles,
+    next: u64,
+    seen_paths: SeenPaths,
+}
+
+/// The paths that were found in the cells so far. A path of a condition that is in no cell is probably misspelt, but
+/// that is only known after all cells.
+pub(super) struct SeenPaths {
+    /// For each condition, whether each of its paths was found in any cell.
+    found: Vec<Vec<bool>>,
+    /// All paths of the cells, for suggestions. Collected only as long as a path is missing.
+    known_paths: BTreeSet<String>,
+    /// Whether any cell was selected.
+    any_cell: bool,
+}
+
+impl<'a> SweepCells<'a> {
+    pub(super) fn new(sweep: &'a Sweep, base: &'a Document, input_files: &'a InputFiles) -> SweepCells<'a> {
+        SweepCells { sweep, base, input_files, next: 0, seen_paths: SeenPaths::new(&sweep.filters) }
+    }
+
+    /// Checks the conditions after all cells have been read in another way. `any_cell` says whether any was selected.
+    pub(crate) fn check_filters(mut self, any_cell: bool) -> Result<(), Error> {
+        self.seen_paths.any_cell = any_cell;
+        while any_cell && self.next < self.sweep.combinations && self.seen_paths.has_missing_paths() {
+            self.sweep.filtered_scenario(
+                self.base,
+                self.input_files,
+                self.next,
+                Some(&mut self.seen_paths),
+            )?;
+            self.next += 1;
+        }
+        self.report_unused_paths()
+    }
+
+    /// Reports conditions that exclude all cells, and paths that no cell has.
+    fn report_unused_paths(&self) -> Result<(), Error> {
+        let diagnostics = Diagnostics::default();
+        let conditions = &self.sweep.filters;
+        if let (Some(first), false) = (conditions.first(), self.seen_paths.any_cell) {
+            let reason = format!("none of the {} cells matches the conditions", self.sweep.combinations);
+            diagnostics.add(&first.source.origin, reason, Some("relax a condition".to_owned()));
+            return Err(self.base.error(diagnostics));
+        }
+        for (condition, is_found) in conditions.iter().zip(&self.seen_paths.found) {
+            for (path, _) in condition.paths.iter().zip(is_found).filter(|(_, is_found)| !**is_found) {
+                let name = path.steps.join(".");
+                let help = self.seen_paths.suggestion(&name);
+                let reason = format!("no cell has `{name}`");
+                diagnostics.add(&condition.source.location_of(&path.span), reason, Some(help));
+            }
+        }
+        if diagnostics.count() > 0 { Err(self.base.error(diagnostics)) } else { Ok(()) }
+    }
+}
+
+impl Iterator for SweepCells<'_> {
+    type Item = Result<(u64, Scenario), Error>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        while self.next < self.sweep.combinations {
+            let position = self.next;
+            self.next += 1;
+            match self.sweep.filtered_scenario(
+                self.base,
+                self.input_files,
+                position,
+                Some(&mut self.seen_paths),
+            ) {
+                Ok(None) => {}
+                Ok(Some(scenario)) => {
+                    self.seen_paths.any_cell = true;
+                    return Some(Ok((position, scenario)));
+                }
+                Err(error) => {
+                    self.next = u64::MAX;
+                    return Some(Err(error));
+                }
+            }
+        }
+        if self.next == u64::MAX {
+            return None;
+        }
+        self.next = u64::MAX;
+        self.report_unused_paths().err().map(Err)
+    }
+}
+
+impl Sweep {
+    /// The scenario of a combination, if the conditions select it. Paths found on the way are added to `seen`.
+    pub(super) fn filtered_scenario(
+        &self,
+        base: &Document,
+        input_files: &InputFiles,
+        position: u64,
+        mut seen: Option<&mut SeenPaths>,
+    ) -> Result<Option<Scenario>, Error> {
+        let document = self.document(base, position)?;
+        if let Some(seen) = &mut seen {
+            seen.add_document(&self.filters, document.root());
+        }
+        let read = || Scenario::read(&document, input_files.clone());
+        let results: Vec<_> =
+            self.filters.iter().map(|condition| condition.matches(document.root())).collect();
+        if results.contains(&Ok(Some(false))) {
+            // The cell is excluded, but its defaults may still contain a missing path.
+            if let Some(seen) = seen.filter(|seen| seen.has_missing_paths())
+                && let Ok(resolved) = read().and_then(|scenario| resolved_toml(&scenario))
+            {
+                seen.add_resolved(&self.filters, &resolved);
+            }
+            return Ok(None);
+        }
+        let scenario = read().map_err(|error| self.with_cell_name(error, position))?;
+        let is_decided = results.iter().all(|result| *result == Ok(Some(true)));
+        if is_decided && !seen.as_ref().is_some_and(|seen| seen.has_missing_paths()) {
+            return Ok(Some(scenario));
+        }
+        let resolved = resolved_toml(&scenario).map_err(|error| self.with_cell_name(error, position))?;
+        if let Some(seen) = seen {
+            seen.add_resolved(&self.filters, &resolved);
+        }
+        let mut is_selected = true;
+        let diagnostics = Diagnostics::default();
+        for condition in &self.filters {
+            match condition.matches(&resolved) {
+                Ok(holds) => is_selected &= holds != Some(false),
+                Err(FormulaError { span: part, reason, help }) => {
+                    diagnostics.add(&condition.source.location_of(&part), reason, help);
+                }
+            }
+        }
+        match diagnostics.count() {
+            0 => Ok(is_selected.then_some(scenario)),
+            _ => Err(self.with_cell_name(base.error(diagnostics), position)),
+        }
+    }
+}
+
+/// The scenario with all defaults.
+fn resolved_toml(scenario: &Scenario) -> Result<toml::Value, Error> {
+    let value = toml::Value::try_from(scenario);
+    value.map_err(|error| Error::system(format!("the scenario cannot be written as TOML: {error}")))
+}
+
+impl SeenPaths {
+    fn new(conditions: &[Formula]) -> SeenPaths {
+        let found = conditions.iter().map(|condition| vec![false; condition.paths.len()]).collect();
+        SeenPaths { found, known_paths: BTreeSet::new(), any_cell: false }
+    }
+
+    fn has_missing_paths(&self) -> bool {
+        self.found.iter().flatten().any(|is_found| !is_found)
+    }
+
+    /// Adds the paths in the document of a cell.
+    fn add_document(&mut self, conditions: &[Formula], root: &Value) {
+        if self.has_missing_paths() {
+            self.mark_found(conditions, |steps| Value::get(root, steps).is_some());
+        }
+    }
+
+    /// Adds the paths in the scenario of a cell, including defaults.
+    fn add_resolved(&mut self, conditions: &[Formula], root: &toml::Value) {
+        if self.has_missing_paths() {
+            if self.known_paths.len() < MAX_KNOWN_PATHS {
+                collect_paths("", root, &mut self.known_paths);
+            }
+            self.mark_found(conditions, |steps| root.lookup(steps).is_some());
+        }
+    }
+
+    fn mark_found(&mut self, conditions: &[Formula], exists: impl Fn(&[String]) -> bool) {
+        for (condition, is_found) in conditions.iter().zip(&mut self.found) {
+            for (path, is_found) in condition.paths.iter().zip(is_found) {
+                *is_found = *is_found || exists(&path.steps);
+            }
+        }
+    }
+
+    /// Help for a path that no cell has.
+    fn suggestion(&self, name: &str) -> String {
+        let full_path = self.known_paths.iter().find(|path| path.ends_with(&format!(".{name}")));
+        match (closest_match(name, self.known_paths.iter().map(String::as_str)), full_path) {
+            (Some(meant), _) => format!("did you mean `{meant}`?"),
+            (None, Some(path)) => format!("write {path}, or write '{name}' in quotes if it is a text"),
+            (None, None) if !name.contains('.') => format!("write texts in quotes: '{name}'"),
+            (None, None) => "hbsim show --resolved lists all paths of a scenario".to_owned(),
+        }
+    }
+}
+
+/// The maximum number of paths that are collected for suggestions.
+const MAX_KNOWN_PATHS: usize = 10_000;
+
+/// Collects the paths of all values that are not tables.
+fn collect_paths(prefix: &str, value: &toml::Value, paths: &mut BTreeSet<String>) {
+    let path_to = |step: &str| if prefix.is_empty() { step.to_owned() } else { format!("{prefix}.{step}") };
+    match value {
+        toml::Value::Table(table) => {
+            table.iter().for_each(|(key, value)| collect_paths(&path_to(key), value, paths));
+        }
+        toml::Value::Array(items) if items.iter().any(toml::Value::is_table) => {
+            let numbered = items.iter().enumerate();
+            numbered.for_each(|(number, item)| collect_paths(&path_to(&number.to_string()), item, paths));
+        }
+        _ => drop(paths.insert(prefix.to_owned())),
+    }
+}

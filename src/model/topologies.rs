@@ -1,0 +1,128 @@
+//! Topologies: who sends what to whom, and who watches whom.
+//!
+//! A new topology is one file and one line in the list below. `CONTRIBUTING.md` shows a complete example.
+
+mod model;
+#[cfg(test)]
+mod recorder;
+mod shared;
+
+use std::ops::Range;
+
+use crate::base::config::{Table, TableDeclaration, TableReader, defaults};
+use crate::base::units::time::Span;
+use crate::engine::protocol::cluster::Cluster;
+use crate::engine::protocol::{Properties, Topology};
+pub(crate) use model::{
+    Cost, DetectionModel, EventTraffic, Initiator, Predictable, TopologyModel, TrafficPattern, WaitsFor,
+};
+pub(crate) use shared::heartbeat_schedule::{DueTime, HeartbeatSchedule, IntervalMode, Phase};
+
+crate::family! {
+    /// The `[topology]` table. Its `kind` is one of these names.
+    pub enum TopologyConfig, a "topology" read with TopologyReadContext<'_>, seen as dyn Predictable, visited by TopologyVisitor;
+    "centralized" => centralized::Centralized,
+    "pull" => pull::Pull,
+    "peers" => peers::Peers,
+    "pairs" => pairs::Pairs,
+    "gossip" => gossip::Gossip,
+    "swim" => swim::Swim,
+    "hierarchical" => hierarchical::Hierarchical,
+    "leader" => leader::Leader,
+    "lease" => lease::Lease,
+}
+
+/// What a topology needs to know while it reads its keys.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct TopologyReadContext<'a> {
+    /// The keys that all topologies have.
+    pub heartbeat_schedule: HeartbeatSchedule,
+    /// Whether the interval is given in the scenario.
+    pub has_interval: bool,
+    /// The number of members; `None` if the scenario contains an error there.
+    pub members: Option<u32>,
+    /// The name and the members of each region. Empty if the scenario has no regions.
+    pub regions: &'a [(String, Range<u32>)],
+}
+
+impl TopologyReadContext<'_> {
+    /// The keys that all topologies have, for a topology with another default interval.
+    fn schedule_with_default_interval(&self, interval: Span) -> HeartbeatSchedule {
+        let interval = if self.has_interval { self.heartbeat_schedule.interval } else { interval };
+        HeartbeatSchedule { interval, ..self.heartbeat_schedule }
+    }
+
+    /// Three, or fewer if a member has fewer others.
+    fn up_to_three_others(&self) -> u32 {
+        self.members.map_or(3, |members| 3.min(members.max(2) - 1))
+    }
+}
+
+/// A generic function that takes a topology of any type.
+pub(crate) trait TopologyVisitor {
+    /// The result of the function.
+    type Output;
+    /// Calls the function.
+    fn visit<T: Topology>(self, topology: &T) -> Self::Output;
+}
+
+impl TopologyConfig {
+    /// Reads the `[topology]` table.
+    pub(crate) fn read_for(
+        table: &mut TableReader<'_>,
+        members: Option<u32>,
+        regions: &[(String, Range<u32>)],
+    ) -> Option<TopologyConfig> {
+        // If it is invalid, the other keys are read, too, to find all errors.
+        let heartbeat_schedule = HeartbeatSchedule::read(table, &()).or_else(|| defaults(&()))?;
+        let has_interval = table.has("interval");
+        let context = TopologyReadContext { heartbeat_schedule, has_interval, members, regions };
+        TopologyConfig::read(table, &context)
+    }
+
+    /// All keys of the `[topology]` table.
+    pub(crate) fn table() -> TableDeclaration {
+        TopologyConfig::declaration().with_part(<HeartbeatSchedule as Table>::declaration())
+    }
+
+    /// The names of the kinds of messages that it sends.
+    pub(crate) fn message_kinds(&self) -> &'static [&'static str] {
+        struct MessageKinds;
+        impl TopologyVisitor for MessageKinds {
+            type Output = &'static [&'static str];
+            fn visit<T: Topology>(self, topology: &T) -> Self::Output {
+                topology.message_kinds()
+            }
+        }
+        self.visit(MessageKinds)
+    }
+
+    /// The nodes of a cluster with so many members.
+    pub(crate) fn cluster(&self, members: u32) -> Cluster {
+        struct ClusterOf(u32);
+        impl TopologyVisitor for ClusterOf {
+            type Output = Cluster;
+            fn visit<T: Topology>(self, topology: &T) -> Cluster {
+                topology.cluster(self.0)
+            }
+        }
+        self.visit(ClusterOf(members))
+    }
+
+    /// What the engine needs to know about it in this cluster.
+    pub(crate) fn properties(&self, cluster: Cluster) -> Properties {
+        struct PropertiesIn(Cluster);
+        impl TopologyVisitor for PropertiesIn {
+            type Output = Properties;
+            fn visit<T: Topology>(self, topology: &T) -> Properties {
+                topology.properties(self.0)
+            }
+        }
+        self.visit(PropertiesIn(cluster))
+    }
+
+    /// How it behaves in this cluster, for predictions.
+    pub(crate) fn model(&self, cluster: Cluster) -> TopologyModel {
+        self.implementation().model(cluster)
+    }
+}

@@ -1,0 +1,395 @@
+//! Gossip: every interval, each member sends a table with the heartbeat counters of all members to a few random
+//! others.
+//!
+//! Each member increments its own counter, and keeps the highest known counter of every other. A counter that grows
+//! is a heartbeat (van Renesse, Minsky and Hayden, "A gossip-style failure detection service", 1998). There is no
+//! special node, and packet loss hardly matters. But each message contains the table of all members, or a digest of
+//! it.
+
+mod counters;
+mod digests;
+mod partners;
+
+use serde::{Deserialize, Serialize};
+
+use counters::Counters;
+use digests::EntryCount;
+use partners::{Partners, Seeds};
+
+use super::{
+    Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel,
+    TopologyReadContext, TrafficPattern, WaitsFor,
+};
+use crate::base::config::{Keyword, TableReader, default, optional};
+use crate::base::units::time::Time;
+use crate::engine::protocol::cluster::{Cluster, NodeId};
+use crate::engine::protocol::{Context, Opinion, PayloadId, Properties, Topology, Watches};
+use crate::engine::rng::RandomPurpose;
+
+crate::table! {
+    /// In every interval, each node exchanges what it knows about all nodes with a few random ones.
+    pub struct Gossip(context: TopologyReadContext<'_>) {
+        #[serde(flatten)]
+        heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
+        /// How many nodes a node contacts in each interval. More nodes spread changes faster, but each costs a table.
+        fanout: u32 = optional::<u32>().at_least(1).or("`3`, fewer in a small cluster")
+            => fanout.unwrap_or(context.up_to_three_others()),
+        /// Sends the own table, requests the other one, both, or compares digests first.
+        exchange: ExchangeMode = default(ExchangeMode::Push),
+        /// How many nodes are seeds, which all others contact now and then.
+        seeds: u32 = default(0),
+        /// Which nodes are no longer contacted.
+        avoid: ExcludedPartners = default(ExcludedPartners::Nobody),
+        /// Whose heartbeat counters are simulated: those of all nodes, or of those that crash and a sample of the others.
+        follow: Follow = optional::<Follow>().or("`\"all\"` up to 1000 nodes, otherwise `\"sample\"`")
+            => follow.unwrap_or(Follow::default_for(context.members)),
+        #[serde(skip)]
+        members: u32 => context.members?,
+    }
+    check Gossip::check;
+}
+
+/// In which direction tables are sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum ExchangeMode {
+    /// A member sends its table.
+    Push,
+    /// A member requests the table of the other.
+    Pull,
+    /// Both. Updates spread in both directions, for twice the messages.
+    PushPull,
+    /// A member sends a digest. Then both send each other only what is newer.
+    Digests,
+}
+
+/// Whom members do not choose as a random partner.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum ExcludedPartners {
+    Nobody,
+    /// Members that they consider dead. They still contact one of them now and then.
+    Dead,
+}
+
+/// Which members have an entry in the tables of the simulation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Follow {
+    All,
+    Sample,
+}
+
+impl Follow {
+    fn default_for(members: Option<u32>) -> Follow {
+        if members > Some(1000) { Follow::Sample } else { Follow::All }
+    }
+}
+
+impl Keyword for Follow {}
+impl Keyword for ExchangeMode {}
+impl Keyword for ExcludedPartners {}
+
+/// The state of a member.
+#[derive(Debug)]
+pub(crate) struct MemberState {
+    /// The highest known counter of each followed member. My own is the number of rounds.
+    counters: Counters,
+    /// The partners of this round, and the members that are never chosen.
+    partners: Partners,
+}
+
+/// The messages.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Message {
+    /// The table of the sender.
+    Table(PayloadId),
+    /// The table of the sender, with a request for that of the receiver.
+    TableExchange(PayloadId),
+    /// A request for the table of the receiver.
+    TableRequest,
+    /// The counters of the sender, for a comparison.
+    Digest(PayloadId),
+    /// The newer entries of the sender, and which entries it wants.
+    DigestReply(EntryCount, PayloadId),
+    /// The wanted entries.
+    Delta(EntryCount, PayloadId),
+}
+
+/// The next round is due.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct RoundTimer(DueTime);
+
+/// The names of the kinds of messages. Those that only occur with digests come last.
+const MESSAGE_KINDS: &[&str] = &["table", "offer", "request", "digest", "answer", "delta"];
+/// How many of them occur without digests.
+const KINDS_WITHOUT_DIGESTS: usize = 3;
+
+/// The size of an entry: a member and its counter.
+const BYTES_PER_ENTRY: u64 = 8;
+
+/// How many entries are compared at once, so that they stay in the CPU cache.
+const CHUNK: usize = 1024;
+
+/// The entry of this member in the tables, if it is followed.
+fn my_entry(context: &impl Context<Gossip>) -> Option<usize> {
+    context.followed().entry_of(context.me())
+}
+
+impl Gossip {
+    fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
+        let Gossip { fanout, seeds, members, .. } = *self;
+        if fanout >= members {
+            let reason = format!("a fanout of {fanout} needs more than the {} other nodes", members - 1);
+            table.report("fanout", reason, "make fanout smaller than the number of nodes");
+        }
+        if seeds > members {
+            let reason = format!("there are {seeds} seeds, but only {members} nodes");
+            let help = "make seeds at most the number of nodes: seeds are the first of them";
+            table.report("seeds", reason, help);
+        }
+    }
+
+    fn seeds(&self) -> Seeds {
+        Seeds { seeds: self.seeds, members: self.members }
+    }
+
+    /// How many members a member contacts in each round, on average.
+    fn partners_per_round(&self) -> f64 {
+        f64::from(self.fanout) + self.seeds().extra_contact_probability(self.fanout)
+    }
+
+    /// How many replies follow a first message, without packet loss and if both sides have newer entries.
+    fn replies_per_message(&self) -> f64 {
+        match self.exchange {
+            ExchangeMode::Push => 0.0,
+            ExchangeMode::Pull | ExchangeMode::PushPull => 1.0,
+            ExchangeMode::Digests => 2.0,
+        }
+    }
+
+    /// The message that a member sends to the partners of a round.
+    fn first_message(&self, context: &mut impl Context<Self>, counters: &[u16]) -> Message {
+        match self.exchange {
+            ExchangeMode::Push => Message::Table(context.store_payload(counters)),
+            ExchangeMode::PushPull => Message::TableExchange(context.store_payload(counters)),
+            ExchangeMode::Pull => Message::TableRequest,
+            ExchangeMode::Digests => Message::Digest(context.store_payload(counters)),
+        }
+    }
+
+    /// Takes over all higher counters, and reports their members as alive. The table begins at `offset` in the payload.
+    fn merge_table(
+        counters: &mut Counters,
+        context: &mut impl Context<Self>,
+        (payload_id, offset): (PayloadId, usize),
+        sent: Time,
+    ) {
+        let me = my_entry(context);
+        let mut newer = [0; CHUNK];
+        for first in (0..counters.members()).step_by(CHUNK) {
+            let newer = &mut newer[..CHUNK.min(counters.members() - first)];
+            counters.merge(&context.payload(payload_id)[offset..], first, newer);
+            // After a restart, the others know a higher counter of this member. It continues from there.
+            if let Some(mine) = me.and_then(|me| newer.get_mut(me.checked_sub(first)?)) {
+                *mine = 0;
+            }
+            context.heartbeats_received(first as u32, newer, sent);
+        }
+    }
+}
+
+impl Topology for Gossip {
+    type Node = MemberState;
+    type Message = Message;
+    type Timer = RoundTimer;
+    type PayloadItem = u16;
+
+    fn properties(&self, _: Cluster) -> Properties {
+        Properties {
+            watches: Watches::AllMembers,
+            reacts_to_verdicts: self.avoid == ExcludedPartners::Dead,
+            polls_subjects: self.exchange == ExchangeMode::Pull,
+            relays_heartbeats: true,
+            follows_sample: self.follow == Follow::Sample,
+            // At a fixed rate, jitter only shifts the rounds.
+            shortest_interval: Some(
+                self.heartbeat_schedule.interval_range().min.min(self.heartbeat_schedule.interval),
+            ),
+            ..self.heartbeat_schedule.properties()
+        }
+    }
+
+    fn message_kinds(&self) -> &'static [&'static str] {
+        if self.exchange == ExchangeMode::Digests {
+            MESSAGE_KINDS
+        } else {
+            &MESSAGE_KINDS[..KINDS_WITHOUT_DIGESTS]
+        }
+    }
+
+    fn message_kind(message: &Message) -> usize {
+        match message {
+            Message::Table(_) => 0,
+            Message::TableExchange(_) => 1,
+            Message::TableRequest => 2,
+            Message::Digest(_) => 3,
+            Message::DigestReply(..) => 4,
+            Message::Delta(..) => 5,
+        }
+    }
+
+    fn extra_bytes(&self, message: &Message) -> u64 {
+        let entries = match message {
+            Message::TableRequest => 0,
+            Message::Table(_) | Message::TableExchange(_) | Message::Digest(_) => u64::from(self.members),
+            Message::DigestReply(entries, _) | Message::Delta(entries, _) => entries.get(),
+        };
+        BYTES_PER_ENTRY * entries
+    }
+
+    fn payload_of(message: &Message) -> Option<PayloadId> {
+        match *message {
+            Message::TableRequest => None,
+            Message::Table(payload_id) | Message::TableExchange(payload_id) | Message::Digest(payload_id) => {
+                Some(payload_id)
+            }
+            Message::DigestReply(_, payload_id) | Message::Delta(_, payload_id) => Some(payload_id),
+        }
+    }
+
+    fn start(&self, context: &mut impl Context<Self>) -> MemberState {
+        let (me, members) = (context.me(), context.cluster().members);
+        context.watch_all();
+        self.heartbeat_schedule.start(context, me, RoundTimer);
+        let mut counters = Counters::new(context.followed().count(members));
+        // After a restart, the counter continues from the clock, so that it is higher than before.
+        if let Some(entry) = my_entry(context) {
+            counters.set(entry, (context.now().nanos() / self.heartbeat_schedule.interval.nanos()) as u32);
+        }
+        MemberState { counters, partners: Partners::new(me, self.fanout) }
+    }
+
+    fn on_timer(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        RoundTimer(due_time): RoundTimer,
+    ) {
+        let me = context.me();
+        self.heartbeat_schedule.on_timer(context, me, due_time, RoundTimer);
+        let MemberState { counters, partners } = state;
+        if let Some(entry) = my_entry(context) {
+            counters.set(entry, counters.get(entry) + 1);
+        }
+        let message = self.first_message(context, counters.words());
+        let mut random = context.random_at_this_time(RandomPurpose::PeerChoice, me);
+        partners.select(self.fanout, self.members, |bound| random.below(bound));
+        for partner in partners.drawn() {
+            context.send(partner, message);
+        }
+        if self.seeds > 0 || self.avoid == ExcludedPartners::Dead {
+            let mut random = context.random_at_this_time(RandomPurpose::FullExchange, me);
+            for other in partners.select_extra(self.seeds(), me, &mut random).into_iter().flatten() {
+                context.send(other, message);
+            }
+        }
+        self.heartbeat_schedule.on_completed(context, me, RoundTimer);
+    }
+
+    fn on_message(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        sent: Time,
+        message: Message,
+    ) {
+        let counters = &mut state.counters;
+        match message {
+            Message::Digest(theirs) => digests::reply_to_digest(counters, context, from, theirs),
+            Message::DigestReply(_, payload_id) => {
+                let offset = counters.members();
+                Gossip::merge_table(counters, context, (payload_id, offset), sent);
+                digests::send_wanted_entries(counters, context, from, payload_id);
+            }
+            Message::Table(payload_id)
+            | Message::TableExchange(payload_id)
+            | Message::Delta(_, payload_id) => Gossip::merge_table(counters, context, (payload_id, 0), sent),
+            Message::TableRequest => {}
+        }
+        if let Message::TableExchange(_) | Message::TableRequest = message {
+            let table = Message::Table(context.store_payload(counters.words()));
+            context.send(from, table);
+        }
+    }
+
+    fn on_verdict(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        subject: NodeId,
+        opinion: Opinion,
+    ) {
+        if self.avoid == ExcludedPartners::Dead {
+            // In a partition, a followed member must also stand for the others on its side.
+            for member in context.followed().group_of(subject).filter(|member| *member != context.me()) {
+                state.partners.set_excluded(member, opinion == Opinion::Dead);
+            }
+        }
+    }
+}
+
+impl Predictable for Gossip {
+    fn model(&self, cluster: Cluster) -> TopologyModel {
+        let on_events = match (self.avoid, self.exchange) {
+            (ExcludedPartners::Dead, _) => {
+                EventTraffic::Fewer("members that are considered dead are rarely contacted")
+            }
+            (ExcludedPartners::Nobody, ExchangeMode::Digests) => {
+                EventTraffic::Fewer("an exchange ends early if a reply is lost, or contains no request")
+            }
+            _ => EventTraffic::Nothing,
+        };
+        TopologyModel {
+            next_heartbeat_waits_for: WaitsFor::Nothing,
+            traffic: Some(TrafficPattern {
+                replies: self.partners_per_round() * self.replies_per_message(),
+                on_events,
+                ..TrafficPattern::HEARTBEATS_ONLY
+            }),
+            detection: DetectionModel::Unknown("the time that gossip needs to spread is random"),
+            no_false_positive_formula: "other members pass heartbeats on",
+            ..TopologyModel::new(self.heartbeat_schedule, self.cost(cluster))
+        }
+    }
+}
+
+impl Gossip {
+    fn cost(&self, cluster: Cluster) -> Cost {
+        let partners = self.partners_per_round();
+        let messages = partners * (1.0 + self.replies_per_message());
+        let entries = f64::from(cluster.members);
+        let bytes = entries * size_of::<u16>() as f64;
+        // Replies also say which entries are wanted.
+        let payload_bytes = if self.exchange == ExchangeMode::Digests { 2.0 * bytes } else { bytes };
+        let directions = match self.exchange {
+            ExchangeMode::Push | ExchangeMode::Pull => 1.0,
+            ExchangeMode::PushPull | ExchangeMode::Digests => 2.0,
+        };
+        // The half event is for timeouts of the table, which are checked every few intervals.
+        Cost {
+            messages,
+            events: 1.5 + messages,
+            timers: 1.0,
+            tables: partners * directions,
+            table_entries: entries,
+            bytes,
+            payload_bytes,
+            ..Cost::default()
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,215 @@
+//! A global monitor. It learns from coordinators which members are dead, and watches the coordinators itself.
+
+use super::coordinator::adopt_opinion;
+use super::reported_deaths::ReportedDeaths;
+use super::{DeadList, Hierarchical, Message, Timer};
+use crate::base::units::time::Time;
+use crate::engine::protocol::cluster::{NodeId, NodeRole};
+use crate::engine::protocol::{Context, SuspicionReason};
+use crate::model::topologies::shared::quorum::{QuorumState, Vote};
+
+/// The state of a global monitor.
+#[derive(Clone, Debug)]
+pub(crate) struct Global {
+    regions: Vec<Region>,
+    /// For each coordinator, whether it is considered dead.
+    dead_coordinators: Vec<bool>,
+    /// For each global monitor, which members it considers dead. Empty without a quorum.
+    votes_by_global: Vec<ReportedDeaths>,
+    /// When the last vote of each global monitor arrived.
+    last_vote_at: Vec<Time>,
+    quorum_state: QuorumState,
+}
+
+/// After so many report intervals without a message, the votes of a global monitor expire.
+const VOTE_LIFETIME_INTERVALS: u64 = 3;
+
+/// What a global monitor knows about a region.
+#[derive(Clone, Debug)]
+struct Region {
+    /// The coordinator that sent the last report.
+    last_coordinator: NodeId,
+    /// When that report arrived.
+    last_report_at: Time,
+    /// Whether a timer for the next report is set. There is none while that coordinator is considered dead.
+    expects_report: bool,
+    /// The members that the active coordinator considers dead.
+    reported_deaths: ReportedDeaths,
+}
+
+impl Global {
+    /// The memory for each region.
+    pub(super) const BYTES_PER_REGION: f64 = size_of::<Region>() as f64;
+
+    pub(super) fn start(config: &Hierarchical, context: &mut impl Context<Hierarchical>) -> Global {
+        let (now, cluster) = (context.now(), context.cluster());
+        let timeout = (now + config.uplink.report_timeout()).just_after();
+        let mut regions = Vec::with_capacity(config.regions.len());
+        for (number, members) in (0..).zip(&config.regions) {
+            let first_coordinator = NodeId(config.coordinators_of(cluster, NodeId(members.start)).start);
+            context.wake_at(timeout, Timer::ReportTimeout(number));
+            regions.push(Region {
+                last_coordinator: first_coordinator,
+                last_report_at: now,
+                expects_report: true,
+                reported_deaths: ReportedDeaths::new(),
+            });
+        }
+        let voters = if config.quorum.needs_votes() { cluster.globals } else { 0 };
+        Global {
+            regions,
+            dead_coordinators: vec![false; cluster.coordinators as usize],
+            votes_by_global: vec![ReportedDeaths::new(); voters as usize],
+            last_vote_at: vec![now; voters as usize],
+            quorum_state: QuorumState::default(),
+        }
+    }
+
+    /// A coordinator has sent a report or a verdict, so it is alive and active.
+    pub(super) fn on_coordinator_alive(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+        coordinator: NodeId,
+    ) {
+        let (now, cluster) = (context.now(), context.cluster());
+        let number = config.region_number(cluster, coordinator);
+        let region = &mut self.regions[number];
+        (region.last_coordinator, region.last_report_at) = (coordinator, now);
+        if !std::mem::replace(&mut region.expects_report, true) {
+            context.wake_at(
+                (now + config.uplink.report_timeout()).just_after(),
+                Timer::ReportTimeout(number as u32),
+            );
+        }
+        if std::mem::take(&mut self.dead_coordinators[cluster.number(coordinator) as usize]) {
+            context.trust(coordinator);
+        }
+    }
+
+    /// Declares a coordinator dead if its report is late. The members of its region keep their status.
+    pub(super) fn on_report_timeout(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+        number: u32,
+    ) {
+        let region = &mut self.regions[number as usize];
+        let deadline = region.last_report_at + config.uplink.report_timeout();
+        if context.now() <= deadline {
+            context.wake_at(deadline.just_after(), Timer::ReportTimeout(number));
+            return;
+        }
+        region.expects_report = false;
+        self.dead_coordinators[context.cluster().number(region.last_coordinator) as usize] = true;
+        context.consider_dead(region.last_coordinator, SuspicionReason::Silence(region.last_report_at));
+    }
+
+    /// A coordinator has sent the list of all dead members.
+    pub(super) fn on_report(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+        coordinator: NodeId,
+        sent: Time,
+        list: DeadList,
+    ) {
+        let region = config.region_number(context.cluster(), coordinator);
+        let changes =
+            self.regions[region].reported_deaths.apply_list(sent, context.payload(list.dead), list.complete);
+        for (subject, dead) in changes {
+            self.adopt_opinion(config, context, Vote { subject, dead });
+        }
+    }
+
+    /// A coordinator has changed its opinion about a member.
+    pub(super) fn on_reported_verdict(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+        coordinator: NodeId,
+        sent: Time,
+        vote: Vote,
+    ) {
+        let region = config.region_number(context.cluster(), coordinator);
+        if self.regions[region].reported_deaths.apply_verdict(sent, vote.subject, vote.dead) {
+            self.adopt_opinion(config, context, vote);
+        }
+    }
+
+    /// Takes over the opinion of a coordinator, and votes accordingly.
+    fn adopt_opinion(&mut self, config: &Hierarchical, context: &mut impl Context<Hierarchical>, vote: Vote) {
+        let me = context.me();
+        adopt_opinion(context, vote.subject, vote.dead);
+        config.quorum.count_vote(&mut self.quorum_state, context, me, vote);
+        if config.quorum.needs_votes() {
+            for other in context.cluster().nodes_with_role(NodeRole::Global).filter(|other| *other != me) {
+                context.send(other, Message::Vote(vote));
+            }
+        }
+    }
+
+    /// Repeats all votes to the other global monitors.
+    pub(super) fn send_votes(&mut self, config: &Hierarchical, context: &mut impl Context<Hierarchical>) {
+        let (me, cluster) = (context.me(), context.cluster());
+        self.remove_silent_voters(config, context);
+        let dead: Vec<NodeId> =
+            self.regions.iter().flat_map(|region| region.reported_deaths.dead()).collect();
+        // Without an active coordinator, the list of a region cannot become more complete.
+        let complete = self
+            .regions
+            .iter()
+            .all(|region| region.reported_deaths.has_full_list() || !region.expects_report);
+        let list = DeadList { dead: context.store_payload(&dead), count: dead.len() as u32, complete };
+        for other in cluster.nodes_with_role(NodeRole::Global).filter(|other| *other != me) {
+            context.send(other, Message::VoteList(list));
+        }
+    }
+
+    /// Removes the votes of global monitors that have fallen silent.
+    fn remove_silent_voters(&mut self, config: &Hierarchical, context: &mut impl Context<Hierarchical>) {
+        let (now, timeout) = (context.now(), config.uplink.interval.times(VOTE_LIFETIME_INTERVALS));
+        for (voter, last_vote_at) in
+            context.cluster().nodes_with_role(NodeRole::Global).zip(self.last_vote_at.clone())
+        {
+            if voter != context.me() && now > last_vote_at + timeout {
+                self.votes_by_global[context.cluster().number(voter) as usize] = ReportedDeaths::new();
+                config.quorum.remove_votes_of(&mut self.quorum_state, context, voter);
+            }
+        }
+    }
+
+    /// Another global monitor has changed its opinion about a member.
+    pub(super) fn on_vote(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+        voter: NodeId,
+        sent: Time,
+        vote: Vote,
+    ) {
+        let number = context.cluster().number(voter) as usize;
+        self.last_vote_at[number] = context.now();
+        if self.votes_by_global[number].apply_verdict(sent, vote.subject, vote.dead) {
+            config.quorum.count_vote(&mut self.quorum_state, context, voter, vote);
+        }
+    }
+
+    /// Another global monitor has sent the list of all members that it considers dead.
+    pub(super) fn on_vote_list(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+        voter: NodeId,
+        sent: Time,
+        list: DeadList,
+    ) {
+        let number = context.cluster().number(voter) as usize;
+        self.last_vote_at[number] = context.now();
+        let changes =
+            self.votes_by_global[number].apply_list(sent, context.payload(list.dead), list.complete);
+        for (subject, dead) in changes {
+            config.quorum.count_vote(&mut self.quorum_state, context, voter, Vote { subject, dead });
+        }
+    }
+}

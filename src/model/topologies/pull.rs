@@ -1,0 +1,422 @@
+//! The monitors probe each member, and the member replies.
+//!
+//! This needs twice as many messages as heartbeats that members push. But the monitor knows which reply is
+//! missing, and it detects a crashed process at once if the host refuses the connection.
+
+#[cfg(test)]
+mod tests;
+
+use serde::{Deserialize, Serialize};
+
+use super::shared::heartbeat_schedule::IntervalMode;
+use super::shared::monitors::{MonitorGroupState, MonitorMessage, MonitoredTopology, Monitors, RoleChange};
+use super::shared::probes::Probes;
+use super::{
+    Cost, DueTime, EventTraffic, HeartbeatSchedule, Initiator, Predictable, TopologyModel,
+    TopologyReadContext, TrafficPattern, WaitsFor,
+};
+use crate::base::config::{Keyword, TableReader, default, optional};
+use crate::base::units::time::{Span, Time};
+use crate::engine::protocol::cluster::{Cluster, NodeId};
+use crate::engine::protocol::exchange::{ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning};
+use crate::engine::protocol::{Context, DisconnectPolicy, Opinion, Properties, Topology};
+
+crate::table! {
+    /// Monitors probe each node, and the node replies.
+    pub struct Pull(context: TopologyReadContext<'_>) {
+        #[serde(flatten)]
+        heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
+        #[serde(flatten)]
+        monitors: Monitors,
+        /// How long a monitor waits for a reply. Later ones are ignored.
+        probe_timeout: Span = optional::<Span>().above(0).or("`\"1s\"`, at most `interval`")
+            => probe_timeout.unwrap_or(Span::SECOND.min(heartbeat_schedule.interval)),
+        /// Which part of a node replies. The host also replies for a paused process, and the application may hang.
+        answered_by: ProbeDepth = default(ProbeDepth::Process),
+    }
+    check Pull::check;
+}
+
+/// Who replies to a probe.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum ProbeDepth {
+    /// The kernel, which accepts a connection even if the process is paused.
+    Host,
+    /// A thread of the process that does nothing else. It replies even if the application hangs.
+    Process,
+    /// The application, so that a hanging application is detected.
+    Application,
+}
+
+impl Keyword for ProbeDepth {}
+
+/// `None` for nodes that do not probe others.
+pub(crate) type State = Option<Box<Prober>>;
+
+/// The state of a node that probes others: a monitor, or a member that watches the monitors.
+#[derive(Debug)]
+pub(crate) struct Prober {
+    /// What it knows about the other monitors, if it is a monitor.
+    group: Option<MonitorGroupState>,
+    /// Whether the periodic timers are set. They continue until the node crashes, even if it becomes a standby.
+    has_timers: bool,
+    /// The id of the first node that it probes.
+    first_subject: u32,
+    /// By subject.
+    probes: Vec<Probes>,
+}
+
+impl Prober {
+    fn number_of(&self, subject: NodeId) -> usize {
+        (subject.0 - self.first_subject) as usize
+    }
+}
+
+/// The messages.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Message {
+    /// Asks whether a node is alive.
+    ProbeRequest,
+    /// The reply to the probe that was sent at this time.
+    ProbeReply(Time),
+    /// About votes and roles of monitors.
+    Monitor(MonitorMessage),
+}
+
+/// What a node sets timers for.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Timer {
+    /// The next probe of this node is due.
+    Probe(NodeId, DueTime),
+    /// The reply of this node to the probe that was sent at this time is late.
+    ProbeTimeout(NodeId, Time),
+    /// The timer of `Monitors`.
+    Monitor,
+}
+
+impl MonitoredTopology for Pull {
+    const MONITOR_TIMER: Timer = Timer::Monitor;
+
+    fn monitor_message(message: MonitorMessage) -> Message {
+        Message::Monitor(message)
+    }
+}
+
+impl Pull {
+    fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
+        let (probe_timeout, interval) = (self.probe_timeout, self.heartbeat_schedule.interval);
+        if probe_timeout > interval && self.heartbeat_schedule.schedule == IntervalMode::FixedRate {
+            let reason = format!(
+                "a probe_timeout of {probe_timeout} is longer than the interval of {interval}: the next probe would \
+                 start before the timeout"
+            );
+            let help = "make probe_timeout at most interval, or write schedule = \"fixed-delay\"";
+            table.report("probe_timeout", reason, help);
+        }
+    }
+
+    fn send_probe(&self, prober: &mut Prober, context: &mut impl Context<Self>, member: NodeId) {
+        let (now, number) = (context.now(), prober.number_of(member));
+        prober.probes[number].open(now);
+        context.send(member, Message::ProbeRequest);
+        // A reply exactly at the timeout is still in time.
+        context.wake_at((now + self.probe_timeout).just_after(), Timer::ProbeTimeout(member, now));
+    }
+
+    /// Ends the probe of `member` that was sent at `requested_at`, so that the next one can be scheduled. Returns
+    /// false if it had ended already.
+    fn close_probe(
+        &self,
+        prober: &mut Prober,
+        context: &mut impl Context<Self>,
+        member: NodeId,
+        (requested_at, end): (Time, Time),
+    ) -> bool {
+        let number = prober.number_of(member);
+        let was_open = prober.probes[number].close(requested_at);
+        if was_open {
+            let schedule_owner = schedule_owner(context.me(), member);
+            self.heartbeat_schedule
+                .on_completed_at(context, schedule_owner, end, |due_time| Timer::Probe(member, due_time));
+        }
+        was_open
+    }
+
+    /// Starts a member that watches the monitors.
+    fn start_probing_monitors(&self, context: &mut impl Context<Self>) -> State {
+        let (me, cluster) = (context.me(), context.cluster());
+        for (number, monitor) in (0..).zip(cluster.all_monitors()) {
+            context.watch(monitor);
+            // The phases of this member are numbered. The monitors use the first ones to probe it.
+            let others = cluster.monitors + number;
+            self.heartbeat_schedule
+                .start_nth(context, me, others, |due_time| Timer::Probe(monitor, due_time));
+        }
+        Some(Box::new(Prober {
+            group: None,
+            has_timers: true,
+            first_subject: cluster.members,
+            probes: vec![Probes::new(context.now()); cluster.monitors as usize],
+        }))
+    }
+
+    /// Starts the timers for probes when the monitor becomes active for the first time.
+    fn start_probing_members(
+        &self,
+        prober: &mut Prober,
+        context: &mut impl Context<Self>,
+        change: RoleChange,
+    ) {
+        if change == RoleChange::Activated && !std::mem::replace(&mut prober.has_timers, true) {
+            let others = context.cluster().number(context.me());
+            for member in context.cluster().all_members() {
+                self.heartbeat_schedule
+                    .start_nth(context, member, others, |due_time| Timer::Probe(member, due_time));
+            }
+        }
+    }
+}
+
+/// The member whose phase and jitter determine when `subject` is probed.
+fn schedule_owner(observer: NodeId, subject: NodeId) -> NodeId {
+    // Members have lower ids than monitors.
+    observer.min(subject)
+}
+
+impl Topology for Pull {
+    type Node = State;
+    type Message = Message;
+    type Timer = Timer;
+    type PayloadItem = ();
+
+    fn cluster(&self, members: u32) -> Cluster {
+        self.monitors.cluster(members)
+    }
+
+    fn properties(&self, cluster: Cluster) -> Properties {
+        const REQUEST: usize = 0;
+        Properties {
+            polls_subjects: true,
+            // With a fixed delay, each further probe would start a second series.
+            probes_on_demand: self.heartbeat_schedule.schedule == IntervalMode::FixedRate,
+            host_message: (self.answered_by == ProbeDepth::Host).then_some(REQUEST),
+            application_message: (self.answered_by == ProbeDepth::Application).then_some(REQUEST),
+            ..self.monitors.properties(cluster, &self.heartbeat_schedule)
+        }
+    }
+
+    fn message_kinds(&self) -> &'static [&'static str] {
+        &["request", "reply", "vote", "role", "role_request"]
+    }
+
+    #[inline]
+    fn message_kind(message: &Message) -> usize {
+        match message {
+            Message::ProbeRequest => 0,
+            Message::ProbeReply(_) => 1,
+            Message::Monitor(MonitorMessage::Vote(_)) => 2,
+            Message::Monitor(MonitorMessage::ActiveMonitor(_)) => 3,
+            Message::Monitor(MonitorMessage::RoleRequest) => 4,
+        }
+    }
+
+    fn sends_on_timer(&self, timer: &Timer) -> bool {
+        matches!(timer, Timer::Probe(..))
+    }
+
+    fn start(&self, context: &mut impl Context<Self>) -> State {
+        if context.cluster().is_member(context.me()) {
+            return if self.monitors.are_watched() { self.start_probing_monitors(context) } else { None };
+        }
+        let (group, change) = self.monitors.start(context);
+        let mut prober = Box::new(Prober {
+            group: Some(group),
+            has_timers: false,
+            first_subject: 0,
+            probes: vec![Probes::new(context.now()); context.cluster().members as usize],
+        });
+        if let Some(change) = change {
+            self.start_probing_members(&mut prober, context, change);
+        }
+        Some(prober)
+    }
+
+    fn on_timer(&self, state: &mut State, context: &mut impl Context<Self>, timer: Timer) {
+        let Some(prober) = state else { return };
+        match timer {
+            Timer::Probe(member, due_time) => {
+                let schedule_owner = schedule_owner(context.me(), member);
+                self.heartbeat_schedule
+                    .on_timer(context, schedule_owner, due_time, |due_time| Timer::Probe(member, due_time));
+                if prober.group.as_ref().is_none_or(MonitorGroupState::is_active) {
+                    self.send_probe(prober, context, member);
+                } else {
+                    self.heartbeat_schedule
+                        .on_completed(context, schedule_owner, |due_time| Timer::Probe(member, due_time));
+                }
+            }
+            Timer::ProbeTimeout(member, requested_at) => {
+                let end = requested_at + self.probe_timeout;
+                if self.close_probe(prober, context, member, (requested_at, end)) {
+                    context.reply_missed(member, end);
+                }
+            }
+            Timer::Monitor => {
+                let Some(group) = &mut prober.group else { return };
+                if let Some(change) = self.monitors.on_timer(group, context) {
+                    self.start_probing_members(prober, context, change);
+                }
+            }
+        }
+    }
+
+    #[inline]
+    fn on_message(
+        &self,
+        state: &mut State,
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        sent: Time,
+        message: Message,
+    ) {
+        match (message, state) {
+            (Message::ProbeRequest, _) => context.send(from, Message::ProbeReply(sent)),
+            (Message::ProbeReply(requested_at), Some(prober)) => {
+                let now = context.now();
+                if self.close_probe(prober, context, from, (requested_at, now)) {
+                    context.reply_received(from, requested_at, sent);
+                }
+            }
+            (Message::Monitor(message), Some(prober)) => {
+                let Some(group) = &mut prober.group else { return };
+                if let Some(change) = self.monitors.on_monitor_message(group, context, (from, sent), message)
+                {
+                    self.start_probing_members(prober, context, change);
+                }
+            }
+            _ => (),
+        }
+    }
+
+    fn on_verdict(
+        &self,
+        state: &mut State,
+        context: &mut impl Context<Self>,
+        subject: NodeId,
+        opinion: Opinion,
+    ) {
+        let group = state.as_mut().and_then(|prober| prober.group.as_mut());
+        self.monitors.on_verdict(group, context, subject, opinion);
+    }
+
+    fn on_connection_refused(
+        &self,
+        state: &mut State,
+        context: &mut impl Context<Self>,
+        to: NodeId,
+        requested_at: Time,
+        message: Message,
+    ) {
+        let (Message::ProbeRequest, Some(prober)) = (message, state) else { return };
+        let now = context.now();
+        if self.close_probe(prober, context, to, (requested_at, now)) {
+            context.reply_missed(to, now);
+        }
+    }
+
+    fn on_connection_closed(
+        &self,
+        state: &mut State,
+        context: &mut impl Context<Self>,
+        peer: NodeId,
+        policy: DisconnectPolicy,
+    ) {
+        if let (DisconnectPolicy::Probe, Some(prober)) = (policy, state) {
+            self.send_probe(prober, context, peer);
+        }
+    }
+
+    fn exchange(
+        &self,
+        view: &ClusterView<'_, State>,
+        timer: Timer,
+        receivers: &mut Vec<NodeId>,
+    ) -> Option<Exchange> {
+        let (Timer::Probe(subject, due_time), Some(prober)) = (timer, view.state) else { return None };
+        // An open probe will time out. That changes nothing if the subject is down and considered dead.
+        if !prober.probes[prober.number_of(subject)].are_closed() && (view.state_of)(subject).is_some() {
+            return None;
+        }
+        receivers.push(subject);
+        let kind = Self::message_kind(&Message::ProbeReply(view.now));
+        Some(Exchange {
+            reply: Some(Reply { kind, meaning: ReplyMeaning::Reply, timeout: Some(self.probe_timeout) }),
+            interval_start: self.heartbeat_schedule.interval_start(IntervalStart::Reply),
+            ..self.heartbeat_schedule.exchange(schedule_owner(view.me, subject), due_time)
+        })
+    }
+
+    fn postpone(&self, _: &mut State, timer: Timer, due: Time) -> Timer {
+        match timer {
+            Timer::Probe(subject, _) => Timer::Probe(subject, DueTime(due)),
+            other => other,
+        }
+    }
+
+    fn timer_rank(timer: &Timer) -> u64 {
+        match timer {
+            Timer::Probe(subject, _) => 1 + u64::from(subject.0),
+            Timer::ProbeTimeout(..) | Timer::Monitor => 0,
+        }
+    }
+}
+
+impl Predictable for Pull {
+    fn model(&self, cluster: Cluster) -> TopologyModel {
+        TopologyModel {
+            has_single_observer: self.monitors.active_count() == 1 && !self.monitors.are_watched(),
+            probe_timeout: Some(self.probe_timeout),
+            next_heartbeat_waits_for: WaitsFor::Reply(self.probe_timeout),
+            traffic: Some(self.traffic_pattern(cluster)),
+            detection: self.monitors.detection_model(true),
+            ..TopologyModel::new(self.heartbeat_schedule, self.cost(cluster))
+        }
+    }
+}
+
+impl Pull {
+    fn cost(&self, cluster: Cluster) -> Cost {
+        let members = f64::from(cluster.members);
+        // If members also probe the monitors, there is twice as much traffic.
+        let (watches, standbys) =
+            (self.monitors.watches_per_member(), f64::from(self.monitors.standby_count()));
+        let received = members * watches / f64::from(self.monitors.active_count());
+        let handled = self.monitors.handled_share(received, self.heartbeat_schedule.interval).unwrap_or(0.0);
+        // From the active monitor to the standbys.
+        let announcements = standbys / members;
+        Cost {
+            messages: 2.0 * watches + announcements,
+            events: (4.0 + handled) * watches + 2.0 * announcements,
+            timers: watches,
+            bytes: size_of::<Probes>() as f64 * (watches + standbys),
+            watches,
+            reserved_watches: standbys,
+            ..Cost::default()
+        }
+    }
+
+    fn traffic_pattern(&self, cluster: Cluster) -> TrafficPattern {
+        let replies = self.monitors.watches_per_member();
+        let traffic = self.monitors.traffic_pattern(cluster, Initiator::Observer);
+        if !self.monitors.are_watched() {
+            return TrafficPattern { replies, ..traffic };
+        }
+        TrafficPattern {
+            replies,
+            received_per_observer: traffic.received_per_observer.map(|messages| 2.0 * messages),
+            on_events: EventTraffic::Other("members also probe the monitors, but only while they are up"),
+            ..traffic
+        }
+    }
+}

@@ -1,0 +1,270 @@
+//! When a node sends its heartbeats: the keys that all topologies have.
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::config::{Keyword, TableReader, default, optional};
+use crate::base::units::range::MinMax;
+use crate::base::units::time::{Span, Time};
+use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::exchange::{Exchange, IntervalStart, JitteredInterval};
+use crate::engine::protocol::{Context, MissedTimers, Properties, ResumeOrder, Topology};
+use crate::engine::rng::RandomPurpose;
+
+crate::table! {
+    /// The keys that all topologies have.
+    #[derive(Copy)]
+    pub(crate) struct HeartbeatSchedule {
+        /// The time between two heartbeats or probes of a node.
+        pub interval: Span = default(Span::SECOND).above(0).or("`\"1s\"`, for `leader` `\"50ms\"`"),
+        /// Each node starts at a random time within the interval, or all at the same time.
+        pub phase: Phase = default(Phase::Random),
+        /// Measures the interval on a fixed grid, or from the end of the previous heartbeat.
+        pub schedule: IntervalMode = default(IntervalMode::FixedRate),
+        /// Random change of each interval: `[-0.1, 0.1]` is up to 10 % shorter or longer.
+        pub jitter: Option<MinMax> = optional::<MinMax>().above(-1).below(1)
+            => jitter.filter(|bounds| *bounds != MinMax::default()),
+        /// How many missed heartbeats a node sends after a pause.
+        pub catch_up: MissedTimers = default(MissedTimers::One),
+        /// What a node handles first after a pause: expired timeouts, or the messages that have waited.
+        pub on_resume: ResumeOrder = default(ResumeOrder::TimersFirst),
+    }
+    check HeartbeatSchedule::check;
+}
+
+/// When the first heartbeat is sent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Phase {
+    /// At a random time in the first interval, different for each node.
+    Random,
+    /// At the start, by all nodes at the same time.
+    Aligned,
+}
+
+/// What the interval is measured from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum IntervalMode {
+    /// From the time at which the previous heartbeat was due.
+    FixedRate,
+    /// From the time at which the previous heartbeat was complete.
+    FixedDelay,
+}
+
+impl Keyword for Phase {}
+impl Keyword for IntervalMode {}
+impl Keyword for MissedTimers {}
+impl Keyword for ResumeOrder {}
+
+/// When a periodic timer was due according to the schedule, without jitter.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct DueTime(pub Time);
+
+impl HeartbeatSchedule {
+    fn check<C>(&mut self, table: &TableReader<'_>, _: &C) {
+        if let Some(MinMax { min, max }) = self.jitter
+            && min > max
+        {
+            let reason = format!("the minimum jitter {min} is greater than the maximum {max}");
+            table.report("jitter", reason, "write the smaller number first");
+        }
+        if self.catch_up != MissedTimers::One && !self.is_strict_fixed_rate() {
+            let reason = "`catch_up` needs schedule = \"fixed-rate\" without jitter";
+            table.report("catch_up", reason, "remove catch_up: after a pause, one heartbeat is sent at once");
+        }
+    }
+
+    /// Sets the first timer for `member`. That is this node itself, or a member that it probes. Each member has its
+    /// own random phase, which does not depend on who sets the timer.
+    pub(crate) fn start<T: Topology>(
+        &self,
+        context: &mut impl Context<T>,
+        member: NodeId,
+        timer: impl FnOnce(DueTime) -> T::Timer,
+    ) {
+        self.start_nth(context, member, 0, timer);
+    }
+
+    /// The same if `others` before this node have a timer for the same member. Each of them gets a different phase.
+    pub(crate) fn start_nth<T: Topology>(
+        &self,
+        context: &mut impl Context<T>,
+        member: NodeId,
+        others: u32,
+        timer: impl FnOnce(DueTime) -> T::Timer,
+    ) {
+        let wait = match self.phase {
+            Phase::Random => {
+                let mut phases = context.random(RandomPurpose::Phase, member);
+                (0..others).for_each(|_| _ = phases.fraction());
+                self.interval.fraction(phases.fraction())
+            }
+            Phase::Aligned => Span::ZERO,
+        };
+        let first = context.now() + wait;
+        if self.is_strict_fixed_rate() {
+            context.wake_every(first, self.interval, self.catch_up, timer(DueTime(first)));
+        } else {
+            context.wake_at(self.with_jitter(context, member, first), timer(DueTime(first)));
+        }
+    }
+
+    /// Sets the next timer when one expires, if the schedule does not depend on the completion of the heartbeat.
+    #[inline(always)]
+    pub(crate) fn on_timer<T: Topology>(
+        &self,
+        context: &mut impl Context<T>,
+        member: NodeId,
+        DueTime(due): DueTime,
+        timer: impl FnOnce(DueTime) -> T::Timer,
+    ) {
+        if self.schedule == IntervalMode::FixedRate && self.jitter.is_some() {
+            self.schedule_next_with_jitter(context, member, DueTime(due), timer);
+        }
+    }
+
+    fn schedule_next_with_jitter<T: Topology>(
+        &self,
+        context: &mut impl Context<T>,
+        member: NodeId,
+        DueTime(due): DueTime,
+        timer: impl FnOnce(DueTime) -> T::Timer,
+    ) {
+        let next = self.period().next_due(due, context.now());
+        context.wake_at(self.with_jitter(context, member, next), timer(DueTime(next)));
+    }
+
+    /// Sets the next timer when a heartbeat is complete, if the schedule depends on that.
+    #[inline]
+    pub(crate) fn on_completed<T: Topology>(
+        &self,
+        context: &mut impl Context<T>,
+        member: NodeId,
+        timer: impl FnOnce(DueTime) -> T::Timer,
+    ) {
+        let now = context.now();
+        self.on_completed_at(context, member, now, timer);
+    }
+
+    /// The same if the heartbeat was complete at `end`, which can be in the past.
+    pub(crate) fn on_completed_at<T: Topology>(
+        &self,
+        context: &mut impl Context<T>,
+        member: NodeId,
+        end: Time,
+        timer: impl FnOnce(DueTime) -> T::Timer,
+    ) {
+        if self.schedule == IntervalMode::FixedDelay {
+            let next = end + self.interval;
+            context.wake_at(self.with_jitter(context, member, next), timer(DueTime(next)));
+        }
+    }
+
+    /// Sets the next timer for a node that can stop its heartbeats at any time. Returns when it is due.
+    pub(crate) fn schedule_next<T: Topology>(
+        &self,
+        context: &mut impl Context<T>,
+        member: NodeId,
+        DueTime(due): DueTime,
+        timer: impl FnOnce(DueTime) -> T::Timer,
+    ) -> DueTime {
+        let next = match self.schedule {
+            IntervalMode::FixedRate => self.period().next_due(due, context.now()),
+            IntervalMode::FixedDelay => context.now() + self.interval,
+        };
+        context.wake_at(self.with_jitter(context, member, next), timer(DueTime(next)));
+        DueTime(next)
+    }
+
+    /// Adds jitter to a scheduled time.
+    fn with_jitter<T: Topology>(&self, context: &impl Context<T>, member: NodeId, due: Time) -> Time {
+        self.period()
+            .with_jitter(due, context.now(), || context.random_at_this_time(RandomPurpose::Jitter, member))
+    }
+
+    fn period(&self) -> JitteredInterval {
+        JitteredInterval { interval: self.interval, jitter: self.jitter }
+    }
+
+    /// Heartbeats by the schedule of `member`, without replies.
+    pub(crate) fn exchange(&self, member: NodeId, DueTime(due): DueTime) -> Exchange {
+        Exchange {
+            kind: 0,
+            extra_bytes: 0,
+            reply: None,
+            due,
+            period: self.period(),
+            interval_start: self.interval_start(IntervalStart::AfterSending(Span::ZERO)),
+            jitter_of: member,
+            protocol_timeout: None,
+        }
+    }
+
+    /// What the interval is measured from, given when a heartbeat is `complete`.
+    pub(crate) fn interval_start(&self, complete: IntervalStart) -> IntervalStart {
+        match self.schedule {
+            IntervalMode::FixedRate => IntervalStart::Due,
+            IntervalMode::FixedDelay => complete,
+        }
+    }
+
+    /// The random time until the next heartbeat of `member`. Sender and receiver get the same result for the same
+    /// `at`.
+    pub(crate) fn draw_interval<T: Topology>(
+        &self,
+        context: &impl Context<T>,
+        member: NodeId,
+        at: Time,
+    ) -> Span {
+        self.period().draw(context.random_at(RandomPurpose::Jitter, member, at))
+    }
+
+    /// The minimum and the maximum of [`HeartbeatSchedule::draw_interval`].
+    pub(crate) fn interval_range(&self) -> MinMax<Span> {
+        let MinMax { min, max } = self.jitter.unwrap_or_default();
+        MinMax { min: self.interval.scaled(1.0 + min), max: self.interval.scaled(1.0 + max) }
+    }
+
+    /// Whether heartbeats have no jitter.
+    pub(crate) fn has_no_jitter(&self) -> bool {
+        self.jitter.is_none()
+    }
+
+    /// All nodes send at the same time. For tests.
+    #[cfg(test)]
+    pub(in crate::model::topologies) fn aligned(interval: Span) -> HeartbeatSchedule {
+        let schedule = crate::base::config::defaults(&()).expect("no key is required");
+        HeartbeatSchedule { interval, phase: Phase::Aligned, ..schedule }
+    }
+
+    /// The same with `schedule = "fixed-delay"`. For tests.
+    #[cfg(test)]
+    pub(in crate::model::topologies) fn with_fixed_delay(self) -> HeartbeatSchedule {
+        HeartbeatSchedule { schedule: IntervalMode::FixedDelay, ..self }
+    }
+
+    /// How much jitter lengthens the interval on average, as a share of it.
+    pub(crate) fn mean_jitter(&self) -> f64 {
+        let MinMax { min, max } = self.jitter.unwrap_or_default();
+        if self.schedule == IntervalMode::FixedDelay { f64::midpoint(min, max) } else { 0.0 }
+    }
+
+    /// Whether heartbeats have a fixed rate without jitter.
+    pub(crate) fn is_strict_fixed_rate(&self) -> bool {
+        self.schedule == IntervalMode::FixedRate && self.jitter.is_none()
+    }
+
+    /// Whether heartbeats have a fixed rate without jitter, and each member has its own phase.
+    pub(crate) fn is_fixed_rate_in_random_phase(&self) -> bool {
+        self.phase == Phase::Random && self.is_strict_fixed_rate()
+    }
+
+    /// The properties of a topology in which each member sends heartbeats by this schedule.
+    pub(crate) fn properties(&self) -> Properties {
+        Properties {
+            phase_interval: (self.phase == Phase::Random).then_some(self.interval),
+            on_resume: self.on_resume,
+            ..Properties::default()
+        }
+    }
+}

@@ -1,0 +1,310 @@
+//! SWIM (Das, Gupta and Motivala 2002) with the extensions of hashicorp/memberlist, including Lifeguard (Dadgar,
+//! Phillips and Currey 2017).
+//!
+//! Every member pings one other member per interval. If the answer is late, it asks a few helpers to ping, too. If
+//! there is no answer at all, it suspects the target. Suspicions, deaths and refutations spread by gossip.
+//!
+//! - `probing`: pings, indirect probes, acks and nacks.
+//! - `membership`: alive, suspect and dead; when a suspicion times out; refutation.
+//! - `dissemination`: piggybacked updates, gossip and push-pull.
+//! - `timing`: how timeouts depend on the size of the cluster.
+
+mod broadcasts;
+mod dissemination;
+mod membership;
+mod messages;
+mod probing;
+mod shuffle;
+mod state;
+#[cfg(test)]
+mod tests;
+mod timing;
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    Cost, DetectionModel, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel, TopologyReadContext,
+    TrafficPattern,
+};
+use crate::base::config::{Keyword, TableReader, default, optional};
+use crate::base::units::range::MinMax;
+use crate::base::units::time::{Span, Time};
+use crate::engine::protocol::cluster::{Cluster, NodeId};
+use crate::engine::protocol::{Context, PayloadId, Properties, Topology, Watches};
+use broadcasts::BroadcastQueue;
+use messages::{MemberStatus, MessageKind};
+pub(crate) use messages::{Message, Timer, Update};
+use shuffle::Shuffle;
+use state::{MemberState, Probe};
+
+// The keys have the names and defaults of memberlist where it has them.
+crate::table! {
+    /// The SWIM protocol with the Lifeguard extensions of HashiCorp's memberlist. It needs no `[detector]`.
+    pub struct Swim(context: TopologyReadContext<'_>) {
+        #[serde(flatten)]
+        heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
+        /// How long a node waits for a direct ack before it asks others to ping; at most `interval`.
+        probe_timeout: Span = optional::<Span>().above(0).or("`\"500ms\"`, at most `interval` / 2")
+            => probe_timeout.unwrap_or(default_probe_timeout(heartbeat_schedule.interval)),
+        /// How many others it asks. Each costs up to four messages.
+        indirect_probes: u32 = default(3).at_most(MAX_PICKED),
+        /// Pings all others in a shuffled order, or a random one each time.
+        order: ProbeOrder = default(ProbeOrder::Shuffled),
+        /// The time between two gossip messages; `"0s"` for none.
+        gossip_interval: Span = default(Span::from_millis(200)),
+        /// How many nodes receive each gossip message.
+        gossip_fanout: u32 = default(3).between(1, MAX_PICKED),
+        /// A node sends each update this number × ⌈log₁₀(N + 1)⌉ times.
+        retransmit_mult: u32 = default(4).between(1, 10_000),
+        /// A suspicion lasts at least this number × max(1, log₁₀ N) intervals. With 0 there is none.
+        suspicion_mult: u32 = default(4).at_most(10_000),
+        /// How many times longer it lasts while nobody confirms it. Only with `lifeguard`.
+        suspicion_max_mult: u32 = default(6).between(1, 10_000),
+        /// Whether to use the Lifeguard extensions.
+        lifeguard: bool = default(true),
+        /// The time between two full state exchanges; `"0s"` for none. Longer above 32 nodes.
+        push_pull_interval: Span = default(Span::from_secs(30)),
+        /// How long dead nodes still receive gossip and count as members.
+        gossip_to_dead: Span = default(DEFAULT_GOSSIP_TO_DEAD),
+        /// Whether a node also pings over TCP if the direct ack is late.
+        tcp_fallback: bool = default(false),
+        /// The first retransmission timeout of these pings.
+        tcp_fallback_rto: Option<Span> = default(DEFAULT_RTO).above(0).needs("tcp_fallback")
+            => tcp_fallback.then_some(tcp_fallback_rto),
+        /// The number of members.
+        #[serde(skip)]
+        members: u32 => context.members.unwrap_or(1),
+        #[serde(skip)]
+        shuffle: Shuffle => Shuffle::of(members.max(2) - 1),
+    }
+    check Swim::check;
+}
+
+/// The order in which a member probes the others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum ProbeOrder {
+    /// All others once in random order, then again in another order. This limits the detection time.
+    Shuffled,
+    /// A random member each time.
+    Random,
+}
+
+impl Keyword for ProbeOrder {}
+
+/// The default of `gossip_to_dead`.
+const DEFAULT_GOSSIP_TO_DEAD: Span = Span::from_secs(30);
+/// The default of `tcp_fallback_rto`.
+const DEFAULT_RTO: Span = Span::from_millis(200);
+/// The worst local health.
+const MAX_HEALTH_SCORE: u8 = 7;
+/// The size of one update in a message.
+const UPDATE_BYTES: u64 = 12;
+/// The maximum of `gossip_fanout` and `indirect_probes`.
+const MAX_PICKED: u32 = 64;
+
+/// Half of the interval, but at most 500 ms.
+fn default_probe_timeout(interval: Span) -> Span {
+    Span::from_millis(500).min(interval.fraction(0.5)).max(Span::NANOSECOND)
+}
+
+impl Swim {
+    fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
+        let (probe_timeout, interval) = (self.probe_timeout, self.heartbeat_schedule.interval);
+        if probe_timeout > interval {
+            let reason = format!(
+                "a probe_timeout of {probe_timeout} is longer than the interval of {interval}: each probe would end \
+                 before helpers are asked"
+            );
+            table.report("probe_timeout", reason, "make probe_timeout at most interval, better half of it");
+        }
+        if table.has("tcp_fallback_rto") && !self.tcp_fallback {
+            let reason = "`tcp_fallback_rto` has no effect without `tcp_fallback`";
+            table.report("tcp_fallback_rto", reason, "write tcp_fallback = true, or remove tcp_fallback_rto");
+        }
+    }
+}
+
+impl Topology for Swim {
+    type Node = MemberState;
+    type Message = Message;
+    type Timer = Timer;
+    type PayloadItem = Update;
+
+    fn properties(&self, _: Cluster) -> Properties {
+        Properties {
+            watches: Watches::Nobody,
+            reacts_to_verdicts: true,
+            polls_subjects: true,
+            relays_heartbeats: true,
+            relays_opinions: true,
+            ..self.heartbeat_schedule.properties()
+        }
+    }
+
+    fn message_kinds(&self) -> &'static [&'static str] {
+        if self.tcp_fallback {
+            MessageKind::NAMES
+        } else {
+            &MessageKind::NAMES[..MessageKind::NAMES_WITHOUT_TCP]
+        }
+    }
+
+    fn message_kind(message: &Message) -> usize {
+        message.kind.name_index()
+    }
+
+    fn extra_bytes(&self, message: &Message) -> u64 {
+        let updates = match message.kind {
+            // The full state has an entry for each member, including those without a record.
+            MessageKind::PushPullRequest | MessageKind::PushPullReply => u64::from(self.members),
+            _ => u64::from(message.updates()),
+        };
+        updates * UPDATE_BYTES
+    }
+
+    fn payload_of(message: &Message) -> Option<PayloadId> {
+        message.payload_id()
+    }
+
+    fn sends_on_timer(&self, timer: &Timer) -> bool {
+        !matches!(timer, Timer::ProbeFailed(_) | Timer::SuspicionTimeout(_))
+    }
+
+    fn start(&self, context: &mut impl Context<Self>) -> MemberState {
+        let (me, now) = (context.me(), context.now());
+        let members = context.cluster().members;
+        let mut state = MemberState {
+            probe: Probe::idle(now),
+            cursor: self.random_cursor(context),
+            // The time in nanoseconds is higher than any incarnation from before a restart.
+            incarnation: now.nanos(),
+            health_score: 0,
+            members,
+            broadcasts: BroadcastQueue::default(),
+            gossip_scheduled: false,
+            gossip_phase: now.since_start(),
+            records: Vec::new(),
+            recorded_members: Vec::new(),
+            relayed_probes: Vec::new(),
+        };
+        self.heartbeat_schedule.start(context, me, Timer::Probe);
+        self.start_gossip_timers(&mut state, context);
+        if now > Time::ZERO {
+            let status = MemberStatus::Alive;
+            let alive = Update { member: me, reported_by: me, status, incarnation: state.incarnation };
+            self.broadcast(&mut state, context, alive);
+            self.push_pull(&mut state, context);
+        }
+        state
+    }
+
+    fn on_timer(&self, state: &mut MemberState, context: &mut impl Context<Self>, timer: Timer) {
+        match timer {
+            Timer::Probe(due_time) => self.on_probe_timer(state, context, due_time),
+            Timer::IndirectProbe(probe_number) => self.send_indirect_probes(state, context, probe_number),
+            Timer::ProbeFailed(probe_number) => {
+                if state.probe.is_running(probe_number) {
+                    self.probe_failed(state, context);
+                }
+            }
+            Timer::RetryTcp(probe_number, wait) => self.ping_over_tcp(state, context, probe_number, wait),
+            Timer::HelperTimeout(origin, probe_number) => {
+                self.on_helper_timeout(state, context, origin, probe_number)
+            }
+            Timer::SuspicionTimeout(member) => self.on_suspicion_timeout(state, context, member),
+            Timer::Gossip => self.gossip(state, context),
+            Timer::PushPull => {
+                self.push_pull(state, context);
+                self.schedule_push_pull(state, context, context.now());
+            }
+        }
+    }
+
+    fn on_message(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        from: NodeId,
+        _sent: Time,
+        message: Message,
+    ) {
+        let Message { kind, subject, probe_number, .. } = message;
+        let payload_id = message.payload_id();
+        match kind {
+            MessageKind::PushPullRequest => {
+                // Answers with the state from before the merge, as memberlist does.
+                self.send_full_state(state, context, from, MessageKind::PushPullReply);
+                self.merge_full_state(state, context, payload_id);
+                return;
+            }
+            MessageKind::PushPullReply => return self.merge_full_state(state, context, payload_id),
+            // Updates come first: a member that learns from a ping that it is suspected refutes that in its ack.
+            _ => self.apply_updates(state, context, payload_id),
+        }
+        match kind {
+            MessageKind::Ping => {
+                self.send(state, context, from, Message::new(MessageKind::Ack, from, probe_number))
+            }
+            MessageKind::IndirectPing => {
+                self.send(state, context, from, Message::new(MessageKind::IndirectAck, subject, probe_number))
+            }
+            MessageKind::PingReq => self.ping_for_other(state, context, from, subject, probe_number),
+            MessageKind::IndirectAck => self.relay_ack(state, context, subject, probe_number),
+            // Messages over TCP carry no updates.
+            MessageKind::TcpPing => context.send(from, Message::new(MessageKind::TcpAck, from, probe_number)),
+            MessageKind::Ack | MessageKind::TcpAck => self.probe_succeeded(state, context, probe_number),
+            MessageKind::Nack => state.probe.count_nack(probe_number),
+            MessageKind::Gossip | MessageKind::PushPullRequest | MessageKind::PushPullReply => (),
+        }
+    }
+}
+
+impl Predictable for Swim {
+    fn model(&self, cluster: Cluster) -> TopologyModel {
+        let cost = self.cost(cluster);
+        let timing::SuspicionTimeoutRange { min, max, .. } = self.suspicion_timeout(cluster.members);
+        TopologyModel {
+            // An ack counts until the probe ends after one interval.
+            probe_timeout: Some(self.heartbeat_schedule.interval),
+            traffic: Some(TrafficPattern {
+                replies: cost.messages / 2.0,
+                on_events: EventTraffic::More(
+                    "a late ack causes indirect probes, and gossip spreads each change",
+                ),
+                ..TrafficPattern::HEARTBEATS_ONLY
+            }),
+            detection: DetectionModel::Probes {
+                others: cluster.members.saturating_sub(1),
+                round_robin: self.order == ProbeOrder::Shuffled,
+                suspicion_timeout: MinMax { min, max },
+            },
+            no_false_positive_formula: "SWIM has its own failure detection",
+            ..TopologyModel::new(self.heartbeat_schedule, cost)
+        }
+    }
+}
+
+impl Swim {
+    fn cost(&self, cluster: Cluster) -> Cost {
+        if cluster.members < 2 {
+            return Cost { events: 1.0, ..Cost::default() };
+        }
+        let interval = self.heartbeat_schedule.interval.seconds();
+        let push_pulls = match self.push_pull_interval {
+            Span::ZERO => 0.0,
+            base => interval / timing::push_pull_scaled(base, cluster.members).seconds(),
+        };
+        Cost {
+            messages: 2.0 + 2.0 * push_pulls,
+            // The probe timer, the ping, the ack, and the probe timeout.
+            events: 4.0 + 3.0 * push_pulls,
+            timers: self.probe_timeout.seconds() / interval + f64::from(u8::from(push_pulls > 0.0)),
+            bytes: BYTES_PER_BROADCAST,
+            ..Cost::default()
+        }
+    }
+}
+
+/// Memory of a member for its first record and its first broadcast.
+const BYTES_PER_BROADCAST: f64 = 4.0 * (size_of::<state::MemberRecord>() + 40) as f64;

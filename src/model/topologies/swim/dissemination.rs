@@ -1,0 +1,146 @@
+//! Spreads updates: piggybacked on other messages, by gossip, and by push-pull.
+
+use super::messages::{MemberStatus, Message, MessageKind, Update};
+use super::state::MemberState;
+use super::timing::{push_pull_scaled, retransmit_limit};
+use super::{Swim, Timer};
+use crate::base::units::time::{Span, Time};
+use crate::engine::monitoring::grid_at_or_after;
+use crate::engine::protocol::Context;
+use crate::engine::protocol::cluster::NodeId;
+use crate::engine::rng::RandomPurpose;
+use crate::model::topologies::shared::heartbeat_schedule::Phase;
+
+impl Swim {
+    /// Sets the first gossip and push-pull timers.
+    pub(super) fn start_gossip_timers(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        let now = context.now();
+        let mut phases = context.random(RandomPurpose::Phase, context.me());
+        phases.bits(); // The first number is the phase of the probes.
+        let mut phase = || match self.heartbeat_schedule.phase {
+            Phase::Random => phases.fraction(),
+            Phase::Aligned => 0.0,
+        };
+        state.gossip_phase = (now + self.gossip_interval.fraction(phase())).since_start();
+        let first_push_pull = now + self.push_pull_interval.fraction(phase());
+        self.schedule_push_pull(state, context, first_push_pull);
+    }
+
+    /// Sends a message with piggybacked updates, if there are any.
+    #[inline]
+    pub(super) fn send(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        to: NodeId,
+        message: Message,
+    ) {
+        if state.broadcasts.is_empty() {
+            context.send(to, message);
+        } else {
+            self.send_with_updates(state, context, to, message);
+        }
+    }
+
+    #[inline(never)]
+    fn send_with_updates(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        to: NodeId,
+        message: Message,
+    ) {
+        let piggybacked =
+            state.broadcasts.take_updates(retransmit_limit(self.retransmit_mult, state.members));
+        let payload_id = context.store_payload(piggybacked);
+        context.send(to, message.with_updates(payload_id, piggybacked.len()));
+    }
+
+    /// Spreads an update with the next messages, and with the next gossip.
+    pub(super) fn broadcast(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        update: Update,
+    ) {
+        state.broadcasts.add(update);
+        self.schedule_gossip(state, context);
+    }
+
+    fn schedule_gossip(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        if self.gossip_interval > Span::ZERO && !state.gossip_scheduled && !state.broadcasts.is_empty() {
+            state.gossip_scheduled = true;
+            let after = context.now().just_after();
+            context.wake_at(grid_at_or_after(state.gossip_phase, self.gossip_interval, after), Timer::Gossip);
+        }
+    }
+
+    /// Sends updates to a few random members. Suspected and recently dead members receive them, too, so that they can
+    /// refute.
+    pub(super) fn gossip(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        state.gossip_scheduled = false;
+        let (me, now) = (context.me(), context.now());
+        let accepts = |state: &MemberState, member| {
+            state.record(member).is_none_or(|record| !record.is_long_dead(self.gossip_to_dead, now))
+        };
+        if !state.broadcasts.is_empty() {
+            let stream = context.random_at_this_time(RandomPurpose::Gossip, me);
+            let picked = self.pick_members(state, context, stream, self.gossip_fanout, accepts);
+            for member in picked.members() {
+                if !state.broadcasts.is_empty() {
+                    self.send(state, context, *member, Message::new(MessageKind::Gossip, me, 0));
+                }
+            }
+        }
+        self.schedule_gossip(state, context);
+    }
+
+    pub(super) fn schedule_push_pull(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        from: Time,
+    ) {
+        if self.push_pull_interval > Span::ZERO {
+            let wait = push_pull_scaled(self.push_pull_interval, state.members);
+            context.wake_at(from + wait, Timer::PushPull);
+        }
+    }
+
+    /// Starts a push-pull with a random member that is alive.
+    pub(super) fn push_pull(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        if self.push_pull_interval == Span::ZERO {
+            return;
+        }
+        let is_alive = |state: &MemberState, member| state.status(member) == MemberStatus::Alive;
+        let stream = context.random_at_this_time(RandomPurpose::FullExchange, context.me());
+        if let Some(member) = self.pick_members(state, context, stream, 1, is_alive).members().first() {
+            self.send_full_state(state, context, *member, MessageKind::PushPullRequest);
+        }
+    }
+
+    /// Sends all records. Members without a record are alive with incarnation 0.
+    pub(super) fn send_full_state(
+        &self,
+        state: &MemberState,
+        context: &mut impl Context<Self>,
+        to: NodeId,
+        kind: MessageKind,
+    ) {
+        let (me, incarnation) = (context.me(), state.incarnation);
+        let myself = Update { member: me, reported_by: me, status: MemberStatus::Alive, incarnation };
+        let others = state.records.iter().map(|record| Update {
+            member: record.member,
+            reported_by: me,
+            status: record.status,
+            incarnation: record.incarnation,
+        });
+        let message = Message::new(kind, me, 0);
+        if state.records.is_empty() && incarnation == 0 {
+            return context.send(to, message);
+        }
+        let all: Vec<Update> = std::iter::once(myself).chain(others).collect();
+        let payload_id = context.store_payload(&all);
+        context.send(to, message.with_updates(payload_id, all.len()));
+    }
+}

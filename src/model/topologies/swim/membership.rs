@@ -1,0 +1,214 @@
+//! The status of members: alive, suspect or dead. When a suspicion times out, the member is considered dead.
+//!
+//! Updates can contradict each other. A higher incarnation wins, and only the member itself can raise its own. For
+//! the same incarnation, dead overrides suspect, and suspect overrides alive (Das, Gupta and Motivala 2002, section
+//! 4.2).
+
+use super::messages::{MemberStatus, Update};
+use super::state::{MemberState, Suspicion};
+use super::timing::SuspicionTimeoutRange;
+use super::{Swim, Timer};
+use crate::base::units::time::Time;
+use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{Context, PayloadId, SuspicionReason};
+
+impl Swim {
+    /// Applies the updates that came with a message.
+    pub(super) fn apply_updates(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        payload_id: Option<PayloadId>,
+    ) {
+        let Some(payload_id) = payload_id else { return };
+        for position in 0..context.payload(payload_id).len() {
+            let update = context.payload(payload_id)[position];
+            match update.status {
+                MemberStatus::Alive => self.on_alive(state, context, update),
+                MemberStatus::Suspect => self.on_suspect(state, context, update, None),
+                MemberStatus::Dead => self.on_dead(state, context, update, SuspicionReason::ReportedByOther),
+            }
+        }
+    }
+
+    /// Merges the full state of another member. A member that is dead in it is only suspected here, so that it can
+    /// refute: the state may be old.
+    pub(super) fn merge_full_state(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        payload_id: Option<PayloadId>,
+    ) {
+        let Some(payload_id) = payload_id else { return };
+        for position in 0..context.payload(payload_id).len() {
+            let update = context.payload(payload_id)[position];
+            match update.status {
+                MemberStatus::Alive => self.on_alive(state, context, update),
+                MemberStatus::Suspect | MemberStatus::Dead => {
+                    let suspect =
+                        Update { reported_by: context.me(), status: MemberStatus::Suspect, ..update };
+                    self.on_suspect(state, context, suspect, None);
+                }
+            }
+        }
+    }
+
+    /// A member is alive with a new incarnation.
+    fn on_alive(&self, state: &mut MemberState, context: &mut impl Context<Self>, update: Update) {
+        let Update { member, incarnation, .. } = update;
+        if member == context.me() || incarnation <= state.incarnation_of(member) {
+            return;
+        }
+        let before = state.apply_update(update, None, context.now());
+        self.broadcast(state, context, update);
+        if before != MemberStatus::Alive {
+            context.trust(member);
+        }
+    }
+
+    /// A member is suspected. `silent_since` is set if it did not answer my own probe.
+    pub(super) fn on_suspect(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        update: Update,
+        silent_since: Option<Time>,
+    ) {
+        let Update { member, incarnation, .. } = update;
+        if member == context.me() {
+            return self.refute(state, context, incarnation);
+        }
+        if incarnation < state.incarnation_of(member) {
+            return;
+        }
+        match state.status(member) {
+            MemberStatus::Dead => (),
+            MemberStatus::Suspect => self.confirm_suspicion(state, context, update, silent_since),
+            MemberStatus::Alive if self.suspicion_mult == 0 => {
+                let reason = silent_since.map_or(SuspicionReason::ReportedByOther, SuspicionReason::Silence);
+                self.on_dead(state, context, Update { status: MemberStatus::Dead, ..update }, reason);
+            }
+            MemberStatus::Alive => self.start_suspicion(state, context, update, silent_since),
+        }
+    }
+
+    /// The timeout of a suspicion in a cluster of this size.
+    pub(super) fn suspicion_timeout(&self, members: u32) -> SuspicionTimeoutRange {
+        let (mult, interval) = (self.suspicion_mult, self.heartbeat_schedule.interval);
+        match self.lifeguard {
+            true => SuspicionTimeoutRange::shrinking(mult, self.suspicion_max_mult, members, interval),
+            false => SuspicionTimeoutRange::fixed(mult, members, interval),
+        }
+    }
+
+    fn start_suspicion(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        update: Update,
+        silent_since: Option<Time>,
+    ) {
+        let timeout = self.suspicion_timeout(state.members);
+        let suspicion = Suspicion::start(timeout, update.reported_by, silent_since, context.now());
+        let deadline = suspicion.deadline;
+        state.apply_update(update, Some(suspicion), context.now());
+        self.broadcast(state, context, update);
+        context.suspect(
+            update.member,
+            silent_since.map_or(SuspicionReason::ReportedByOther, SuspicionReason::Silence),
+        );
+        self.schedule_suspicion_timeout(state, context, update.member, deadline);
+    }
+
+    /// Sets the timer for the end of a suspicion. With a fast clock, it expires before `deadline`.
+    fn schedule_suspicion_timeout(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        member: NodeId,
+        deadline: Time,
+    ) {
+        let wakes_at = context.wake_at(deadline, Timer::SuspicionTimeout(member));
+        if let Some(suspicion) = state.suspicion(member) {
+            suspicion.deadline = suspicion.deadline.min(wakes_at);
+        }
+    }
+
+    /// Another member suspects a member that is already suspected here. This can shorten the timeout.
+    fn confirm_suspicion(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        update: Update,
+        silent_since: Option<Time>,
+    ) {
+        let Some(suspicion) = state.suspicion(update.member) else { return };
+        suspicion.silent_since = suspicion.silent_since.or(silent_since);
+        if !suspicion.confirm(update.reported_by) {
+            return;
+        }
+        let deadline = suspicion.deadline;
+        // Confirmations spread, too.
+        self.broadcast(state, context, update);
+        if deadline <= context.now() {
+            self.on_suspicion_timeout(state, context, update.member);
+        } else {
+            self.schedule_suspicion_timeout(state, context, update.member, deadline);
+        }
+    }
+
+    /// Considers a suspect dead, unless it refuted the suspicion or a newer suspicion has a later deadline.
+    pub(super) fn on_suspicion_timeout(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        member: NodeId,
+    ) {
+        let incarnation = state.incarnation_of(member);
+        let Some(suspicion) = state.suspicion(member) else { return };
+        if suspicion.deadline > context.now() {
+            return;
+        }
+        let reason =
+            suspicion.silent_since.map_or(SuspicionReason::ReportedByOther, SuspicionReason::Silence);
+        let dead = Update { member, reported_by: context.me(), status: MemberStatus::Dead, incarnation };
+        self.on_dead(state, context, dead, reason);
+    }
+
+    fn on_dead(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        update: Update,
+        reason: SuspicionReason,
+    ) {
+        let Update { member, incarnation, .. } = update;
+        if member == context.me() {
+            return self.refute(state, context, incarnation);
+        }
+        if incarnation < state.incarnation_of(member) || state.status(member) == MemberStatus::Dead {
+            return;
+        }
+        state.apply_update(update, None, context.now());
+        self.broadcast(state, context, update);
+        context.consider_dead(member, reason);
+    }
+
+    /// Refutes my own suspicion or death with an incarnation that is higher than the suspected one.
+    fn refute(&self, state: &mut MemberState, context: &mut impl Context<Self>, suspected: u64) {
+        if suspected < state.incarnation {
+            return; // Refuted already.
+        }
+        let (me, incarnation) = (context.me(), suspected + 1);
+        state.incarnation = incarnation;
+        if self.lifeguard {
+            // Being suspected is a sign of bad health.
+            state.health_score = state.worse_health_score(1);
+        }
+        self.broadcast(
+            state,
+            context,
+            Update { member: me, reported_by: me, status: MemberStatus::Alive, incarnation },
+        );
+    }
+}

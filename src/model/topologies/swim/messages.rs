@@ -1,0 +1,162 @@
+//! Messages, timers, and the updates that gossip spreads.
+
+use std::fmt;
+
+use crate::base::units::time::Span;
+use crate::engine::protocol::PayloadId;
+use crate::engine::protocol::cluster::NodeId;
+use crate::model::topologies::DueTime;
+
+/// A message, which can carry updates in a payload.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Message {
+    pub(super) kind: MessageKind,
+    /// How many updates the payload contains. Without updates there is no payload.
+    updates: u16,
+    /// The member that the message is about, if it is neither sender nor receiver.
+    pub(super) subject: NodeId,
+    /// The number of the probe at the member that started it.
+    pub(super) probe_number: u32,
+    payload_id: PayloadId,
+}
+
+/// The kinds of messages.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum MessageKind {
+    /// A direct probe.
+    Ping,
+    /// A probe by a helper, on behalf of `subject`.
+    IndirectPing,
+    /// The answer to a direct probe, or an answer that a helper passes on.
+    Ack,
+    /// The answer to a helper, which passes it on to `subject`.
+    IndirectAck,
+    /// Asks a helper to ping `subject`.
+    PingReq,
+    /// The helper got no answer, either.
+    Nack,
+    /// Carries nothing but updates.
+    Gossip,
+    /// The full state of the sender. Asks for that of the receiver.
+    PushPullRequest,
+    /// The full state of the sender, as an answer.
+    PushPullReply,
+    /// A direct probe over TCP.
+    TcpPing,
+    /// The answer to a probe over TCP.
+    TcpAck,
+}
+
+/// What one member reports to others about a member.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Update {
+    pub(super) member: NodeId,
+    /// The member that found it out.
+    pub(super) reported_by: NodeId,
+    pub(super) status: MemberStatus,
+    /// The incarnation that the status is about.
+    pub(super) incarnation: u64,
+}
+
+/// What a member believes about another.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum MemberStatus {
+    Alive,
+    Suspect,
+    Dead,
+}
+
+/// What a member sets timers for.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Timer {
+    /// The next probe is due.
+    Probe(DueTime),
+    /// The probe timeout has expired: other members are asked to ping the target.
+    IndirectProbe(u32),
+    /// The time for this probe has expired, including its indirect probes: the target is suspected.
+    ProbeFailed(u32),
+    /// A ping over TCP was not answered for this long: it is sent again.
+    RetryTcp(u32, Span),
+    /// As a helper: the target has not answered in time. Contains the member that asked for help and its probe
+    /// number.
+    HelperTimeout(NodeId, u32),
+    /// The suspicion of this member has expired: it is declared dead, unless it refuted the suspicion.
+    SuspicionTimeout(NodeId),
+    /// Updates are sent to a few random members.
+    Gossip,
+    /// The full state is exchanged with a random member.
+    PushPull,
+}
+
+impl Message {
+    pub(super) fn new(kind: MessageKind, subject: NodeId, probe_number: u32) -> Message {
+        Message { kind, updates: 0, subject, probe_number, payload_id: PayloadId(0) }
+    }
+
+    /// Attaches a payload with at least one update.
+    pub(super) fn with_updates(self, payload_id: PayloadId, updates: usize) -> Message {
+        Message { updates: updates.min(usize::from(u16::MAX)) as u16, payload_id, ..self }
+    }
+
+    /// The payload, if there is one.
+    #[inline]
+    pub(super) fn payload_id(&self) -> Option<PayloadId> {
+        (self.updates > 0).then_some(self.payload_id)
+    }
+
+    /// The number of updates in the payload.
+    pub(super) fn updates(&self) -> u16 {
+        self.updates
+    }
+}
+
+impl MessageKind {
+    /// The names as tables show them.
+    pub(super) const NAMES: &'static [&'static str] =
+        &["ping", "ack", "ping-req", "nack", "gossip", "push-pull", "tcp_ping", "tcp_ack"];
+    /// How many of the names are in use without `tcp_fallback`.
+    pub(super) const NAMES_WITHOUT_TCP: usize = 6;
+
+    /// The index in [`MessageKind::NAMES`].
+    #[inline]
+    pub(super) fn name_index(self) -> usize {
+        match self {
+            MessageKind::Ping | MessageKind::IndirectPing => 0,
+            MessageKind::Ack | MessageKind::IndirectAck => 1,
+            MessageKind::PingReq => 2,
+            MessageKind::Nack => 3,
+            MessageKind::Gossip => 4,
+            MessageKind::PushPullRequest | MessageKind::PushPullReply => 5,
+            MessageKind::TcpPing => 6,
+            MessageKind::TcpAck => 7,
+        }
+    }
+}
+
+impl fmt::Debug for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Message { kind, subject, probe_number, .. } = self;
+        match kind {
+            MessageKind::Ping
+            | MessageKind::Ack
+            | MessageKind::Nack
+            | MessageKind::TcpPing
+            | MessageKind::TcpAck => {
+                write!(f, "{kind:?} {probe_number}")
+            }
+            MessageKind::IndirectPing | MessageKind::IndirectAck | MessageKind::PingReq => {
+                write!(f, "{kind:?} n{} {probe_number}", subject.0)
+            }
+            MessageKind::Gossip | MessageKind::PushPullRequest | MessageKind::PushPullReply => {
+                write!(f, "{kind:?}")
+            }
+        }
+    }
+}
+
+impl fmt::Debug for Update {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Update { member, reported_by, status, incarnation } = self;
+        write!(f, "n{} {status:?} {incarnation} from n{}", member.0, reported_by.0)
+    }
+}

@@ -1,0 +1,206 @@
+//! What one member remembers.
+//!
+//! There is no record of a member that is alive with incarnation 0. So memory does not grow with the size of the
+//! cluster as long as nothing happens.
+
+use super::broadcasts::BroadcastQueue;
+use super::messages::{MemberStatus, Update};
+use super::timing::SuspicionTimeoutRange;
+use crate::base::units::time::{Span, Time};
+use crate::engine::protocol::cluster::NodeId;
+
+/// The state of one member.
+#[derive(Clone, Debug)]
+pub(crate) struct MemberState {
+    pub(super) probe: Probe,
+    pub(super) cursor: ProbeCursor,
+    /// My own incarnation. Only I can raise it, to refute a suspicion.
+    pub(super) incarnation: u64,
+    /// Lifeguard's local health multiplier: 0 is healthy. Each point makes a probe one interval longer.
+    pub(super) health_score: u8,
+    /// The number of members, without those that have been dead for a long time.
+    pub(super) members: u32,
+    pub(super) broadcasts: BroadcastQueue,
+    /// Whether a gossip timer is set.
+    pub(super) gossip_scheduled: bool,
+    /// When the first gossip is due. The others follow at multiples of the gossip interval.
+    pub(super) gossip_phase: Span,
+    /// Members that are not simply alive with incarnation 0, sorted by id.
+    pub(super) records: Vec<MemberRecord>,
+    /// Their ids. Searching the records themselves would cause several times as many cache misses.
+    pub(super) recorded_members: Vec<NodeId>,
+    /// Probes of other members that asked me for help, until the target answers.
+    pub(super) relayed_probes: Vec<RelayedProbe>,
+}
+
+/// The current probe, or the last one.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Probe {
+    pub(super) target: NodeId,
+    pub(super) probe_number: u32,
+    pub(super) started: Time,
+    /// When the probe has failed.
+    pub(super) deadline: Time,
+    /// The incarnation of the target when the probe started.
+    pub(super) incarnation: u64,
+    pub(super) in_progress: bool,
+    /// How many members were asked for an indirect probe.
+    pub(super) helpers: u16,
+    /// How many of them sent a nack.
+    pub(super) nacks: u16,
+}
+
+/// The position in the shuffled list of all other members.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ProbeCursor {
+    /// Determines the order of the list.
+    pub(super) order_key: u64,
+    pub(super) position: u32,
+}
+
+/// What is known about another member.
+#[derive(Clone, Debug)]
+pub(super) struct MemberRecord {
+    pub(super) member: NodeId,
+    pub(super) status: MemberStatus,
+    pub(super) incarnation: u64,
+    /// When the status last changed.
+    pub(super) changed_at: Time,
+    pub(super) suspicion: Option<Box<Suspicion>>,
+}
+
+/// A member that is suspected, and by whom.
+#[derive(Clone, Debug)]
+pub(super) struct Suspicion {
+    timeout: SuspicionTimeoutRange,
+    started: Time,
+    /// Who suspected it first, then who confirmed the suspicion.
+    suspected_by: Vec<NodeId>,
+    /// When the member is declared dead.
+    pub(super) deadline: Time,
+    /// Since when my own probe is unanswered; `None` if I only know of the suspicion from others.
+    pub(super) silent_since: Option<Time>,
+}
+
+/// A ping that I sent because `origin` asked for an indirect probe.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct RelayedProbe {
+    pub(super) origin: NodeId,
+    pub(super) probe_number: u32,
+}
+
+impl MemberState {
+    /// The record of a member; `None` means alive with incarnation 0.
+    #[inline]
+    pub(super) fn record(&self, member: NodeId) -> Option<&MemberRecord> {
+        if self.records.is_empty() {
+            return None; // The usual case.
+        }
+        self.position_of(member).ok().map(|position| &self.records[position])
+    }
+
+    #[inline]
+    pub(super) fn status(&self, member: NodeId) -> MemberStatus {
+        self.record(member).map_or(MemberStatus::Alive, |record| record.status)
+    }
+
+    pub(super) fn incarnation_of(&self, member: NodeId) -> u64 {
+        self.record(member).map_or(0, |record| record.incarnation)
+    }
+
+    /// The suspicion of a member, if it is suspected.
+    pub(super) fn suspicion(&mut self, member: NodeId) -> Option<&mut Suspicion> {
+        let position = self.position_of(member).ok()?;
+        self.records[position].suspicion.as_deref_mut()
+    }
+
+    /// Stores an update. Returns the previous status.
+    pub(super) fn apply_update(
+        &mut self,
+        update: Update,
+        suspicion: Option<Suspicion>,
+        now: Time,
+    ) -> MemberStatus {
+        let Update { member, status, incarnation, .. } = update;
+        let suspicion = suspicion.map(Box::new);
+        let record = MemberRecord { member, status, incarnation, changed_at: now, suspicion };
+        match self.position_of(member) {
+            Ok(position) => {
+                let before = std::mem::replace(&mut self.records[position], record);
+                if before.status == status {
+                    self.records[position].changed_at = before.changed_at;
+                }
+                before.status
+            }
+            Err(position) => {
+                self.records.insert(position, record);
+                self.recorded_members.insert(position, member);
+                MemberStatus::Alive
+            }
+        }
+    }
+
+    /// Counts the members again, without those that have been dead for longer than `gossip_to_dead`.
+    pub(super) fn recount_members(&mut self, all: u32, gossip_to_dead: Span, now: Time) {
+        let long_dead = self.records.iter().filter(|record| record.is_long_dead(gossip_to_dead, now));
+        self.members = all - long_dead.count() as u32;
+    }
+
+    fn position_of(&self, member: NodeId) -> Result<usize, usize> {
+        self.recorded_members.binary_search(&member)
+    }
+}
+
+impl MemberRecord {
+    /// Whether the member has been dead for longer than `gossip_to_dead`.
+    pub(super) fn is_long_dead(&self, gossip_to_dead: Span, now: Time) -> bool {
+        self.status == MemberStatus::Dead && now - self.changed_at > gossip_to_dead
+    }
+}
+
+impl Probe {
+    /// No probe has run yet. Probe numbers start with the time, so that late acks to probes from before a restart do
+    /// not match.
+    pub(super) fn idle(now: Time) -> Probe {
+        Probe {
+            target: NodeId(0),
+            probe_number: now.nanos() as u32,
+            started: now,
+            deadline: now,
+            incarnation: 0,
+            in_progress: false,
+            helpers: 0,
+            nacks: 0,
+        }
+    }
+
+    /// Whether the probe with this number is still running.
+    #[inline]
+    pub(super) fn is_running(&self, probe_number: u32) -> bool {
+        self.in_progress && self.probe_number == probe_number
+    }
+}
+
+impl Suspicion {
+    /// `from` is the member that suspects.
+    pub(super) fn start(
+        timeout: SuspicionTimeoutRange,
+        from: NodeId,
+        silent_since: Option<Time>,
+        now: Time,
+    ) -> Suspicion {
+        let deadline = now + timeout.after_confirmations(0);
+        Suspicion { timeout, started: now, suspected_by: vec![from], deadline, silent_since }
+    }
+
+    /// Another member suspects, too. Returns whether this was a new confirmation, which can shorten the timeout.
+    pub(super) fn confirm(&mut self, from: NodeId) -> bool {
+        let confirmations = self.suspected_by.len() as u32 - 1;
+        if confirmations >= self.timeout.confirmations || self.suspected_by.contains(&from) {
+            return false;
+        }
+        self.suspected_by.push(from);
+        self.deadline = self.started + self.timeout.after_confirmations(confirmations + 1);
+        true
+    }
+}
