@@ -2,4 +2,3 @@
 
 pub mod clock;
 pub mod heap_queue;
-pub mod seconds;

@@ -4,7 +4,6 @@
 mod check;
 mod on_desque;
 mod on_heap;
-mod on_simcore;
 mod workload;
 
 use crate::comparison::{Baseline, Column, Figure, Scenario, Script, Size, Target, Workload};
@@ -66,12 +65,6 @@ pub const GOSSIP: Workload = Workload {
             name: "desque, vectorised merge",
             verb: "w2-desque-vectors",
             run: |size| on_desque::run_vectorised(&workload::plan(size)),
-            largest: u32::MAX,
-        },
-        Baseline {
-            name: "simcore",
-            verb: "w2-simcore",
-            run: |size| on_simcore::run(&workload::plan(size)),
             largest: u32::MAX,
         },
     ],

@@ -36,13 +36,6 @@ impl Plan {
         self.phases.len()
     }
 
-    /// The nodes with their phases, in the order of the phases.
-    pub fn by_phase(&self) -> Vec<(u32, u64)> {
-        let mut order: Vec<_> = (0..).zip(self.phases.iter().copied()).collect();
-        order.sort_unstable_by_key(|&(_, phase)| phase);
-        order
-    }
-
     /// The time at which each node crashes, if it does.
     pub fn crashed_at(&self) -> Vec<Option<u64>> {
         let mut crashed_at = vec![None; self.nodes()];

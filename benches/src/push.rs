@@ -3,8 +3,6 @@
 mod check;
 mod on_desque;
 mod on_heap;
-mod on_nexosim;
-mod on_simcore;
 mod workload;
 
 use serde_json::Value;
@@ -77,18 +75,6 @@ pub const PUSH: Workload = Workload {
             verb: "w1-desque-integers",
             run: |size| run(on_desque::run_on_integers, size),
             largest: u32::MAX,
-        },
-        Baseline {
-            name: "simcore",
-            verb: "w1-simcore",
-            run: |size| run(on_simcore::run, size),
-            largest: u32::MAX,
-        },
-        Baseline {
-            name: "nexosim",
-            verb: "w1-nexosim",
-            run: |size| run(on_nexosim::run, size),
-            largest: 100_000,
         },
     ],
     python: Script { name: "SimPy", file: "peers/w1_simpy.py", largest: 100_000 },

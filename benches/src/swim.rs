@@ -3,7 +3,6 @@
 mod check;
 mod on_desque;
 mod on_heap;
-mod on_simcore;
 mod workload;
 
 use crate::comparison::{Baseline, Column, Figure, Scenario, Script, Size, Target, Workload};
@@ -43,12 +42,6 @@ pub const SWIM: Workload = Workload {
             name: "desque",
             verb: "w3-desque",
             run: |size| on_desque::run(&workload::plan(size)),
-            largest: u32::MAX,
-        },
-        Baseline {
-            name: "simcore",
-            verb: "w3-simcore",
-            run: |size| on_simcore::run(&workload::plan(size)),
             largest: u32::MAX,
         },
     ],

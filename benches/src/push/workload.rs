@@ -2,7 +2,6 @@
 //!
 //! All peers in Rust use this code, so that only the engines differ.
 
-use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::comparison::Size;
@@ -34,7 +33,7 @@ pub enum CheckResult {
 const DECLARED_DEAD: u64 = u64::MAX;
 
 /// The monitor: the last arrival from each node, and the results.
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Default)]
 pub struct Monitor {
     last_arrival: Vec<u64>,
     crashed_at: Vec<Option<u64>>,
@@ -80,7 +79,7 @@ impl Monitor {
 }
 
 /// The results of a run.
-#[derive(Clone, Copy, Default, Serialize, Deserialize)]
+#[derive(Clone, Copy, Default)]
 pub struct Outcome {
     pub heartbeats: u64,
     pub detections: u64,

@@ -4,7 +4,6 @@
 
 use rand::RngExt;
 use rand::rngs::SmallRng;
-use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::comparison::Size;
@@ -22,7 +21,7 @@ pub fn plan(size: Size) -> Plan {
 }
 
 /// Sixteen bytes. Each message contains what the response needs, so helpers need no state.
-#[derive(Clone, Copy, Debug, Serialize)]
+#[derive(Clone, Copy, Debug)]
 pub enum Message {
     Ping { round: u16, from: u32, to: u32 },
     Ack { round: u16, to: u32 },
