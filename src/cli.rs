@@ -78,7 +78,7 @@ enum Command {
     Explain(explain::ExplainArguments),
     /// Explain a real false positive with the logs of the node
     Incident(incident::IncidentArguments),
-    /// Write the events of one run, as JSON lines or for Perfetto
+    /// Write the events of one run as JSON lines
     Trace(Box<trace::TraceArguments>),
     /// Turn results into one HTML file with charts and tables
     Report(report::ReportArguments),

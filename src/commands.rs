@@ -37,7 +37,7 @@ pub use request::Request;
 pub(crate) use run::timeline;
 pub use session::Session;
 pub use simulation::Simulation;
-pub(crate) use trace::{TraceFormat, TraceRequest, TracedNodes, trace};
+pub(crate) use trace::{TRACE_SIGNATURE, TraceRequest, TracedNodes, trace};
 
 use crate::answers::formats::Report;
 use crate::base::error::Error;

@@ -9,7 +9,7 @@ use super::printing::{Status, output_target, print_to_stderr};
 use super::session::with_progress;
 use crate::base::error::Error;
 use crate::base::units::time::Span;
-use crate::commands::{self, Session, TraceFormat, TraceRequest, TracedNodes};
+use crate::commands::{self, Session, TRACE_SIGNATURE, TraceRequest, TracedNodes};
 
 #[derive(Debug, Args)]
 pub(super) struct TraceArguments {
@@ -30,13 +30,10 @@ pub(super) struct TraceArguments {
     /// Only events between these nodes
     #[arg(long, value_name = "NODES")]
     among: Option<String>,
-    /// The output format
-    #[arg(long, value_enum, default_value_t = TraceFormat::Json)]
-    format: TraceFormat,
     /// The maximum number of events
     #[arg(long, value_name = "N", default_value_t = 100_000, value_parser = clap::value_parser!(u32).range(1..=10_000_000))]
     max_events: u32,
-    /// The file to write; an earlier trace in this format is replaced [default: standard output]
+    /// The file to write; an earlier trace is replaced [default: standard output]
     #[arg(long, short, value_name = "FILE", default_value = "-", hide_default_value = true)]
     out: PathBuf,
     /// Print only errors to standard error
@@ -45,7 +42,7 @@ pub(super) struct TraceArguments {
 }
 
 pub(super) fn trace(arguments: &TraceArguments) -> Result<Status, Error> {
-    let TraceArguments { run, from, until, format, quiet, .. } = *arguments;
+    let TraceArguments { run, from, until, quiet, .. } = *arguments;
     let request = TraceRequest {
         scenario: arguments.scenario.read()?,
         run,
@@ -53,9 +50,8 @@ pub(super) fn trace(arguments: &TraceArguments) -> Result<Status, Error> {
         until,
         nodes: arguments.of.clone().map(TracedNodes::Of).or(arguments.among.clone().map(TracedNodes::Among)),
         max_events: arguments.max_events as usize,
-        format,
     };
-    let write = output_target(&arguments.out, format.signature(), "use another name, such as trace.json")?;
+    let write = output_target(&arguments.out, TRACE_SIGNATURE, "use another name, such as trace.json")?;
     let (text, note) = with_progress(Session::new(), quiet, |session| commands::trace(&request, session))?;
     write(&text)?;
     if let Some(note) = note.filter(|_| !quiet) {

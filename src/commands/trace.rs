@@ -15,7 +15,10 @@ use crate::engine::event_log::{EventFilter, EventSelector, RecordedEvents};
 use crate::engine::protocol::cluster::NodeId;
 use crate::model::scenario::Scenario;
 
-/// Which events to write, and how.
+/// Each trace begins with this text. So hbsim can tell an earlier trace from a file that it must not replace.
+pub(crate) const TRACE_SIGNATURE: &str = "{\"event\":\"trace\",\"scenario\":";
+
+/// Which events to write.
 pub(crate) struct TraceRequest {
     pub scenario: ScenarioInput,
     pub run: u32,
@@ -23,7 +26,6 @@ pub(crate) struct TraceRequest {
     pub until: Option<Span>,
     pub nodes: Option<TracedNodes>,
     pub max_events: usize,
-    pub format: TraceFormat,
 }
 
 /// Selects events by the nodes that take part, such as `m0,n0..n9`. Faults of the network are always included.
@@ -32,26 +34,6 @@ pub(crate) enum TracedNodes {
     Of(String),
     /// No others.
     Among(String),
-}
-
-/// The output format of a trace.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[cfg_attr(feature = "cli", derive(clap::ValueEnum))]
-pub(crate) enum TraceFormat {
-    /// One JSON object per line and event
-    Json,
-    /// A file for ui.perfetto.dev
-    Perfetto,
-}
-
-impl TraceFormat {
-    /// A text that each trace in this format contains near its beginning.
-    pub(crate) fn signature(self) -> &'static str {
-        match self {
-            TraceFormat::Json => "{\"event\":\"trace\",\"scenario\":",
-            TraceFormat::Perfetto => "\"otherData\":{\"event\":\"trace\",",
-        }
-    }
 }
 
 /// The text of the trace, and a note if events are missing in it.
@@ -66,11 +48,7 @@ pub(crate) fn trace(request: &TraceRequest, session: &Session) -> Result<(String
     let output = ScenarioRunner { scenario, by_second: false }.simulate(run, Some(filter), &control);
     let event_log = &output.ok_or_else(Error::interrupted)?.event_log;
     let trace = Trace { scenario, run, window, nodes: nodes.as_deref(), event_log };
-    let text = match request.format {
-        TraceFormat::Json => trace.to_json_lines(),
-        TraceFormat::Perfetto => trace.to_perfetto(),
-    };
-    Ok((text.map_err(io::Error::other)?, omitted_events_note(&trace)))
+    Ok((trace.to_json_lines().map_err(io::Error::other)?, omitted_events_note(&trace)))
 }
 
 /// The note about events that are missing in the trace, if any. A later start helps against missing events in the time

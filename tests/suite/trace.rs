@@ -1,11 +1,11 @@
-//! `hbsim trace`: the events of one run as JSON lines or for Perfetto.
+//! `hbsim trace`: the events of one run as JSON lines.
 
 use std::fs;
 
 use serde_json::Value;
 
 use crate::csv_table::CsvTable;
-use crate::golden::{difference, must_all_agree};
+use crate::golden::assert_stored;
 use crate::program::{hbsim, hbsim_ok, project, scratch, utf8};
 
 /// A small scenario whose region names contain special characters.
@@ -23,14 +23,8 @@ fn parse_lines(text: &str) -> Vec<Value> {
 }
 
 #[test]
-fn traces_are_as_stored_in_tests_trace() {
-    let stored = |name: &str| project().join("tests/data/trace").join(name);
-    let json = trace(&[TINY]);
-    // One event per line makes the differences readable.
-    let perfetto = trace(&[TINY, "--format", "perfetto"]).replace("},{\"ph\"", "},\n{\"ph\"");
-    let differences =
-        [difference(&stored("tiny.jsonl"), &json), difference(&stored("tiny.perfetto.json"), &perfetto)];
-    must_all_agree(&differences.into_iter().flatten().collect::<Vec<String>>());
+fn the_trace_of_a_small_scenario_is_the_stored_one() {
+    assert_stored(&project().join("tests/data/trace/tiny.jsonl"), &trace(&[TINY]));
 }
 
 #[test]
@@ -92,16 +86,14 @@ fn options_select_a_time_and_nodes() {
 
 #[test]
 fn a_trace_with_too_many_events_is_cut_with_a_note() {
-    for format in ["json", "perfetto"] {
-        let trace = ["trace", TINY, "--format", format, "--max-events", "10"];
-        let output = hbsim_ok(&trace);
-        assert!(output.stderr.starts_with("note: the trace contains the first 10 of "), "{}", output.stderr);
-        assert!(output.stderr.contains("--from and --until"), "{}", output.stderr);
-        assert!(output.stderr.contains("--of"), "{}", output.stderr);
-        assert!(output.stdout.contains("\"omitted_events\":"), "{}", output.stdout);
-        let quiet = hbsim_ok(&[&trace[..], &["-q"]].concat());
-        assert_eq!((quiet.stdout, quiet.stderr.as_str()), (output.stdout, ""));
-    }
+    let trace = ["trace", TINY, "--max-events", "10"];
+    let output = hbsim_ok(&trace);
+    assert!(output.stderr.starts_with("note: the trace contains the first 10 of "), "{}", output.stderr);
+    assert!(output.stderr.contains("--from and --until"), "{}", output.stderr);
+    assert!(output.stderr.contains("--of"), "{}", output.stderr);
+    assert!(output.stdout.contains("\"omitted_events\":"), "{}", output.stdout);
+    let quiet = hbsim_ok(&[&trace[..], &["-q"]].concat());
+    assert_eq!((quiet.stdout, quiet.stderr.as_str()), (output.stdout, ""));
 }
 
 #[test]
@@ -140,7 +132,6 @@ fn invalid_arguments_are_rejected_with_help() {
         (&["--from", "soon"], "invalid value 'soon'", "--from"),
         (&["--of", "n0", "--among", "n1"], "cannot be used with", "--among"),
         (&["--max-events", "0"], "invalid value '0'", "--max-events"),
-        (&["--format", "xml"], "invalid value 'xml'", "perfetto"),
     ] {
         let output = hbsim(&[&["trace", TINY], arguments].concat());
         assert_eq!((output.code, output.stdout.as_str()), (Some(2), ""), "{arguments:?}: {}", output.stderr);

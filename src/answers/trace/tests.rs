@@ -1,10 +1,7 @@
 //! Checks the traces of scenarios with many faults.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
-
-use serde_json::Value;
 
 use super::*;
 use crate::analysis::single_run::ScenarioRunner;
@@ -44,11 +41,6 @@ fn text<'v>(value: &'v Value, key: &str) -> &'v str {
     value[key].as_str().unwrap_or_else(|| panic!("{key} in {value}"))
 }
 
-/// Converts microseconds to nanoseconds.
-fn nanos(value: &Value) -> u64 {
-    (value.as_f64().unwrap_or_else(|| panic!("{value}")) * 1000.0).round() as u64
-}
-
 #[test]
 fn json_trace_is_complete_and_sorted() {
     each_trace(usize::MAX, |name, trace, _| {
@@ -76,76 +68,6 @@ fn json_trace_is_complete_and_sorted() {
 }
 
 #[test]
-fn perfetto_trace_is_valid() {
-    each_trace(usize::MAX, |name, trace, outcome| {
-        let perfetto = trace.to_perfetto().expect("a text");
-        let file: Value = serde_json::from_str(&perfetto).unwrap_or_else(|why| panic!("{name}: {why}"));
-        let events = file["traceEvents"].as_array().expect("events");
-        let pid = |event: &Value| event["pid"].as_u64().expect("a process");
-        let of = |phase: &'static str| events.iter().filter(move |event| event["ph"] == phase);
-        let times: Vec<u64> = events.iter().map(|event| nanos(&event["ts"])).collect();
-        assert!(times.is_sorted(), "{name}");
-
-        // Each process has one name, and each event belongs to a named process.
-        let titles: Vec<&Value> = of("M").filter(|event| event["name"] == "process_name").collect();
-        let named: BTreeMap<u64, &str> =
-            titles.iter().map(|event| (pid(event), text(&event["args"], "name"))).collect();
-        assert_eq!(named.len(), titles.len(), "{name}");
-        assert!(events.iter().all(|event| named.contains_key(&pid(event))), "{name}");
-        for (pid, title) in &named {
-            assert_eq!(*title, trace.scenario.node_name(NodeId(*pid as u32 - 1)), "{name}");
-        }
-
-        // The slices of a track do not overlap.
-        let mut slices: BTreeMap<u64, Vec<(u64, u64)>> = BTreeMap::new();
-        for event in of("X") {
-            slices.entry(pid(event)).or_default().push((nanos(&event["ts"]), nanos(&event["dur"])));
-        }
-        for track in slices.values() {
-            let apart = |pair: &[(u64, u64)]| pair[0].0 + pair[0].1 <= pair[1].0 && pair[0].1 > 0;
-            assert!(track.windows(2).all(apart), "{name}");
-        }
-
-        // Each arrow has a start and a later end, both bound to slices.
-        let arrows = |phase| -> BTreeMap<u64, &Value> {
-            of(phase).map(|event| (event["id"].as_u64().expect("an id"), event)).collect()
-        };
-        let (leave, arrive) = (arrows("s"), arrows("f"));
-        assert_eq!((leave.len(), arrive.len()), (of("s").count(), of("f").count()), "{name}");
-        assert!(leave.keys().eq(arrive.keys()), "{name}");
-        let is_bound = |event: &Value| {
-            slices[&pid(event)].binary_search_by_key(&nanos(&event["ts"]), |(from, _)| *from).is_ok()
-        };
-        for (leave, arrive) in leave.values().zip(arrive.values()) {
-            assert!(nanos(&leave["ts"]) <= nanos(&arrive["ts"]) && leave["name"] == arrive["name"], "{name}");
-            assert!(is_bound(leave) && is_bound(arrive), "{name}");
-        }
-
-        // Each range starts once and ends once, later.
-        let mut open: BTreeMap<u64, (&Value, u64)> = BTreeMap::new();
-        let mut known = BTreeSet::new();
-        for event in events {
-            let id = || event["id"].as_u64().expect("an id");
-            match text(event, "ph") {
-                "b" => {
-                    assert!(known.insert(id()), "{name}: {event}");
-                    open.insert(id(), (&event["name"], nanos(&event["ts"])));
-                }
-                "e" => {
-                    let (begun, from) = open.remove(&id()).unwrap_or_else(|| panic!("{name}: {event}"));
-                    assert!(begun == &event["name"] && from < nanos(&event["ts"]), "{name}: {event}");
-                }
-                "X" | "M" | "s" | "f" => (),
-                "i" => assert_eq!(event["s"], "t", "{name}: {event}"),
-                phase => panic!("{name}: {phase}"),
-            }
-        }
-        assert!(open.is_empty(), "{name}");
-        assert!(outcome.event_log.events.is_empty() || of("X").count() > 0, "{name}");
-    });
-}
-
-#[test]
 fn trace_counts_omitted_events() {
     each_trace(50, |name, trace, outcome| {
         let RecordedEvents { active_before, events, omitted, omitted_before } = &outcome.event_log;
@@ -156,12 +78,9 @@ fn trace_counts_omitted_events() {
         assert_eq!(active_before.len() + events.len(), 50, "{name}");
         let lines = trace.to_json_lines().expect("a text");
         let head: Value = serde_json::from_str(lines.lines().next().expect("a line")).expect("an object");
-        let file: Value = serde_json::from_str(&trace.to_perfetto().expect("a text")).expect("an object");
-        for metadata in [&head, &file["otherData"]] {
-            assert_eq!(metadata["omitted_events"], *omitted, "{name}");
-            assert_eq!(metadata["omitted_earlier_events"].as_u64().unwrap_or(0), *omitted_before, "{name}");
-            let last = events.last().expect("at least half of the events").at;
-            assert_eq!(metadata["until_s"], last.seconds(), "{name}");
-        }
+        assert_eq!(head["omitted_events"], *omitted, "{name}");
+        assert_eq!(head["omitted_earlier_events"].as_u64().unwrap_or(0), *omitted_before, "{name}");
+        let last = events.last().expect("at least half of the events").at;
+        assert_eq!(head["until_s"], last.seconds(), "{name}");
     });
 }
