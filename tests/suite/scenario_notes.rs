@@ -143,7 +143,7 @@ fn a_shorter_interval_with_the_same_timeout_makes_detection_slower() {
 
 #[test]
 fn a_heartbeat_thread_hides_a_paused_application_but_not_a_paused_process() {
-    let wrong_opinions = |sets: &[&str]| measure("kafka-consumer-10s", sets, ["wrong_opinions"])[0];
+    let wrong_opinions = |sets: &[&str]| measure("kafka-consumer", sets, ["wrong_opinions"])[0];
     assert_eq!(wrong_opinions(&[]), 0.0);
     assert!(wrong_opinions(&["faults.1.scope=process"]) > 100.0);
 }

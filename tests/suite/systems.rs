@@ -49,7 +49,7 @@ type Row = (&'static str, &'static [&'static str], u32, Detection, Known);
 
 const PLATFORMS: &[Row] = &[
     ("kubernetes-node", &[], 40, Cluster, Bounds(39.6, 47.4, 55.0)),
-    ("kubernetes-node-40s", &[], 40, Cluster, Bounds(29.6, 37.4, 45.0)),
+    ("kubernetes-node", &["node-monitor-grace-period=40s"], 40, Cluster, Bounds(29.6, 37.4, 45.0)),
     ("kubernetes-eviction", &[], 100, Cluster, Mean(352.0)),
     ("kubernetes-eviction", &["detector.timeout=40s"], 100, Cluster, Mean(342.0)),
     ("kubernetes-liveness", &[], 40, Cluster, Bounds(21.0, 26.0, 31.0)),
@@ -65,7 +65,6 @@ const PLATFORMS: &[Row] = &[
     // The lease was renewed 1 s before. A candidate sees that, and later its expiry, each after a part of its 2 to 4.4 s.
     ("kubernetes-leader-election", &[], 100, Cluster, Mean(17.4)),
     ("docker-swarm", &[], 40, Cluster, Bounds(9.0, 12.541_667, 16.5)),
-    ("docker-swarm-managers", &[], 80, First, Model(8.0, 11.8, 18.9)),
     ("aws-target", &[], 40, Cluster, Bounds(35.0, 50.0, 65.0)),
     ("aws-ec2-status", &[], 60, Cluster, Bounds(0.0, 30.0, 60.0)),
     ("eureka", &[], 300, Cluster, Bounds(150.0, 195.0, 240.0)),
@@ -80,7 +79,6 @@ const GOSSIP: &[Row] = &[
     ("akka-remote", &[], 40, First, Bounds(10.6, 11.6, 12.6)),
     ("memberlist-lan", &["cluster.nodes=10"], 300, First, Model(5.0, 5.9, 8.3)),
     ("memberlist-wan", &[], 100, First, Model(65.0, 70.0, 90.0)),
-    ("memberlist-local", &["cluster.nodes=10"], 300, First, Model(4.0, 5.0, 8.0)),
 ];
 
 const LARGE_GOSSIP: &[Row] = &[
@@ -92,7 +90,6 @@ const LARGE_GOSSIP: &[Row] = &[
     ("akka-cluster", &[], 40, First, Bounds(3.523, 3.924, 5.523)),
     ("memberlist-lan", &[], 300, First, Model(9.0, 10.1, 16.6)),
     ("memberlist-lan", &["cluster.nodes=1000"], 60, First, Model(13.0, 14.0, 17.4)),
-    ("memberlist-local", &[], 300, First, Model(7.0, 8.0, 10.8)),
 ];
 
 const COORDINATION: &[Row] = &[
@@ -111,10 +108,10 @@ const COORDINATION: &[Row] = &[
     ("kafka-broker-kraft-3", &[], 40, Cluster, Bounds(7.0, 8.0, 9.0)),
     ("kafka-broker-zk", &[], 40, Cluster, Bounds(12.0, 16.0, 20.0)),
     ("kafka-broker-zk", &["detector.check.bucket=3s"], 40, Cluster, Bounds(12.0, 16.5, 21.0)),
-    ("kafka-broker-zk-6s", &[], 40, Cluster, Bounds(4.0, 6.0, 8.0)),
+    ("kafka-broker-zk", &["zookeeper.session.timeout.ms=6000"], 40, Cluster, Bounds(4.0, 6.0, 8.0)),
     ("kafka-consumer", &[], 20, Cluster, Bounds(42.0, 43.5, 45.0)),
     ("kafka-consumer", &["topology.interval=5s"], 20, Cluster, Bounds(40.0, 42.5, 45.0)),
-    ("kafka-consumer-10s", &[], 20, Cluster, Bounds(7.0, 8.5, 10.0)),
+    ("kafka-consumer", &["session.timeout.ms=10000"], 20, Cluster, Bounds(7.0, 8.5, 10.0)),
 ];
 
 const STORES: &[Row] = &[

@@ -29,7 +29,7 @@ for (const nearest of [/^Accept detection/, /^Accept .* false positives/]) {
 }
 
 test("a search can be cancelled, and the next one works", async ({ page }) => {
-  await open(page, "#/tune?scenario=memberlist-local&detect=5&false-positives=1");
+  await open(page, "#/tune?scenario=memberlist-lan&detect=5&false-positives=1");
   await page.getByRole("button", { name: "Cancel" }).click();
   await expect(page.getByText("Cancelled.")).toBeVisible();
   await page.getByLabel("System").selectOption("bfd");
