@@ -83,6 +83,6 @@ fn scenarios_in(name: &str) -> Result<Option<Vec<String>>, Error> {
         return Ok(Some(names));
     }
     let built_in = built_in::scenarios_in(name.trim_end_matches('/'));
-    let names: Vec<String> = built_in.map(|built_in| built_in.name.to_owned()).collect();
+    let names: Vec<String> = built_in.map(|built_in| built_in.name().to_owned()).collect();
     Ok(Some(names).filter(|names| !names.is_empty()))
 }

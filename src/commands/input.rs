@@ -166,7 +166,7 @@ impl ConditionsInput {
         match self {
             ConditionsInput::BuiltIn(name) => {
                 built_in::find_conditions(name).map(|found| found.text).ok_or_else(|| {
-                    let names: Vec<&str> = built_in::CONDITIONS.iter().map(BuiltIn::stem).collect();
+                    let names: Vec<&str> = built_in::CONDITIONS.iter().map(BuiltIn::name).collect();
                     Error::invalid(format!("there are no conditions {}", printable(name)))
                         .with_help(format!("use a file, or one of {}", names.join(", ")))
                 })

@@ -5,80 +5,94 @@ use crate::answers::formats::{Block, DataTable, Report, push_wrapped};
 use crate::answers::{SystemPrediction, predictions_report};
 use crate::base::error::Error;
 use crate::model::scenario::Scenario;
-use crate::model::scenario::built_in::{BuiltIn, CONDITIONS, EXAMPLES, SWEEPS, SYSTEMS, presets_of};
+use crate::model::scenario::built_in::{
+    BuiltIn, CONDITIONS, SWEEPS, SYSTEMS, examples_by_heading, presets_of,
+};
+
+/// Sets the names apart from their headings.
+const INDENT: &str = "  ";
 
 /// The list of everything that is built in.
 pub(crate) fn list_all() -> Result<Report, Error> {
-    let (scenarios, sweeps) = (
-        names_with_descriptions(EXAMPLES, |built_in| built_in.name)?,
-        names_with_descriptions(SWEEPS, BuiltIn::stem)?,
-    );
-    let width = scenarios.iter().chain(&sweeps).map(|[name, _]| name.len()).max().unwrap_or(0);
-    let mut page = two_columns(&scenarios, width);
+    let mut page = examples_with_headings()?;
     page.push_str("\nSweeps over many settings (hbsim sweep NAME):\n");
-    page.push_str(&two_columns(&sweeps, width));
+    page.push_str(&two_columns(&names_with_descriptions(SWEEPS)?, INDENT));
     page.push_str("\nReal systems with their default settings (hbsim list systems shows predictions):\n");
-    let names: Vec<&str> = SYSTEMS.iter().map(BuiltIn::stem).collect();
-    push_wrapped(&mut page, "", &names.join(" "));
-    let conditions: Vec<&str> = CONDITIONS.iter().map(BuiltIn::stem).collect();
-    page.push_str(&format!("\nConditions (--in NAME): {}\n", conditions.join(" ")));
-    page.push_str("\nhbsim run NAME simulates a scenario, and hbsim show NAME prints it.\nhbsim compare same-crashes \
-         compares six topologies, hbsim compare same-heartbeats eight\ndetectors, and hbsim compare systems all real \
-         systems.\n",
-    );
+    let names: Vec<&str> = SYSTEMS.iter().map(BuiltIn::name).collect();
+    push_wrapped(&mut page, INDENT, &names.join(" "));
+    let conditions: Vec<&str> = CONDITIONS.iter().map(BuiltIn::name).collect();
+    page.push_str(&format!("\nConditions (--in NAME):\n{INDENT}{}\n", conditions.join(" ")));
+    page.push_str("\nhbsim run NAME simulates a scenario, and hbsim show NAME prints it.\n");
+    page.push_str("If you are new here, begin with: hbsim run first\n");
     Ok(Report::of_blocks(vec![Block::Lines(page)]))
 }
 
 pub(crate) fn list_scenarios() -> Result<Report, Error> {
-    Ok(names_report(&names_with_descriptions(EXAMPLES, |built_in| built_in.name)?))
+    let examples = examples_by_heading().into_iter().flat_map(|(_, examples)| examples);
+    let data = names_table(&names_with_descriptions(examples)?);
+    Ok(Report { data, ..Report::of_blocks(vec![Block::Lines(examples_with_headings()?)]) })
 }
 
 pub(crate) fn list_sweeps() -> Result<Report, Error> {
-    Ok(names_report(&names_with_descriptions(SWEEPS, BuiltIn::stem)?))
+    Ok(names_report(&names_with_descriptions(SWEEPS)?))
 }
 
 /// The presets of a product such as `kafka`.
 pub(crate) fn list_presets(product: &str) -> Result<Report, Error> {
-    Ok(names_report(&names_with_descriptions(presets_of(product), BuiltIn::stem)?))
+    Ok(names_report(&names_with_descriptions(presets_of(product))?))
 }
 
 /// A table of the scenarios, sweeps and real systems.
 pub(super) fn list_built_in() -> Result<Report, Error> {
-    let groups = [
-        ("scenario", names_with_descriptions(EXAMPLES, |built_in| built_in.name)?),
-        ("sweep", names_with_descriptions(SWEEPS, BuiltIn::stem)?),
-        ("system", names_with_descriptions(SYSTEMS, BuiltIn::stem)?),
-    ];
-    let rows = groups.into_iter().flat_map(|(kind, list)| {
-        list.into_iter().map(move |[name, about]| vec![name, kind.to_owned(), about])
-    });
-    Ok(Report { data: DataTable::new(&["name", "kind", "about"], rows.collect()), ..list_all()? })
+    let examples = examples_by_heading().into_iter().map(|(heading, list)| ("scenario", heading, list));
+    let others =
+        [("sweep", "Sweeps", SWEEPS.iter().collect()), ("system", "Real systems", SYSTEMS.iter().collect())];
+    let mut rows = Vec::new();
+    for (kind, heading, list) in examples.chain(others) {
+        for [name, about] in names_with_descriptions(list)? {
+            rows.push(vec![name, kind.to_owned(), heading.to_owned(), about]);
+        }
+    }
+    Ok(Report { data: DataTable::new(&["name", "kind", "heading", "about"], rows), ..list_all()? })
 }
 
 pub(super) fn list_systems() -> Result<Report, Error> {
-    let predict = |system: &BuiltIn| Ok(SystemPrediction::of(system.stem(), &read(system)?));
+    let predict = |system: &BuiltIn| Ok(SystemPrediction::of(system.name(), &read(system)?));
     Ok(predictions_report(&SYSTEMS.iter().map(predict).collect::<Result<Vec<_>, Error>>()?))
 }
 
 fn read(built_in: &BuiltIn) -> Result<Scenario, Error> {
-    ScenarioInput::built_in(built_in.name)?.read_first_cell()
+    ScenarioInput::built_in(built_in.name())?.read_first_cell()
+}
+
+fn examples_with_headings() -> Result<String, Error> {
+    let mut sections = Vec::new();
+    for (heading, examples) in examples_by_heading() {
+        let group = examples[0].name().split_once('/');
+        let command = group.map_or(String::new(), |(group, _)| format!(" (hbsim compare {group})"));
+        let lines = two_columns(&names_with_descriptions(examples)?, INDENT);
+        sections.push(format!("{heading}{command}:\n{lines}"));
+    }
+    Ok(sections.join("\n"))
 }
 
 fn names_report(list: &[[String; 2]]) -> Report {
-    let width = list.iter().map(|[name, _]| name.len()).max().unwrap_or(0);
-    let data = DataTable::new(&["name", "about"], list.iter().map(|row| row.to_vec()).collect());
-    Report { data, ..Report::of_blocks(vec![Block::Lines(two_columns(list, width))]) }
+    Report { data: names_table(list), ..Report::of_blocks(vec![Block::Lines(two_columns(list, ""))]) }
+}
+
+fn names_table(list: &[[String; 2]]) -> DataTable {
+    DataTable::new(&["name", "about"], list.iter().map(|row| row.to_vec()).collect())
 }
 
 /// The names of scenarios, each with its description.
 fn names_with_descriptions(
     list: impl IntoIterator<Item = &'static BuiltIn>,
-    name: fn(&BuiltIn) -> &'static str,
 ) -> Result<Vec<[String; 2]>, Error> {
-    list.into_iter().map(|built_in| Ok([name(built_in).to_owned(), read(built_in)?.about])).collect()
+    list.into_iter().map(|built_in| Ok([built_in.name().to_owned(), read(built_in)?.about])).collect()
 }
 
 /// One line for each name and description.
-fn two_columns(list: &[[String; 2]], width: usize) -> String {
-    list.iter().map(|[name, about]| format!("{name:<width$}  {about}\n")).collect()
+fn two_columns(list: &[[String; 2]], indent: &str) -> String {
+    let width = list.iter().map(|[name, _]| name.len()).max().unwrap_or(0);
+    list.iter().map(|[name, about]| format!("{indent}{name:<width$}  {about}\n")).collect()
 }

@@ -26,14 +26,14 @@ fn compare_both_ways(scenario: &Scenario, description: &str) -> EngineOutput {
 fn built_in_scenarios_have_the_same_results_and_most_heartbeats_are_counted() {
     let mut counted_shares = BTreeMap::new();
     for built_in in built_in::all_scenarios() {
-        let document = Document::parse(built_in.name, built_in.text).expect("it is TOML");
+        let document = Document::parse(built_in.path, built_in.text).expect("it is TOML");
         let scenario = Scenario::read(&document, built_in.input_files()).expect("it is valid");
         if !scenario.topology_properties().has_exchanges {
             continue; // The switch has no effect.
         }
-        let result = compare_both_ways(&scenario, built_in.name);
+        let result = compare_both_ways(&scenario, built_in.path);
         let share = result.counted_messages as f64 / result.traffic.sent.iter().sum::<u64>() as f64;
-        counted_shares.insert(built_in.name.trim_start_matches("systems/"), share);
+        counted_shares.insert(built_in.name(), share);
     }
     for name in [
         "first",

@@ -18,7 +18,7 @@ const REPLICATIONS: &str = "2";
 const SWEEPS: &str = "sweeps/";
 const CONDITIONS: &str = "conditions/";
 
-/// The names of all built-in scenarios, without sweeps and conditions.
+/// The paths of all built-in scenarios, such as `faults/gc-pauses`, without sweeps and conditions.
 pub(crate) fn scenarios() -> Vec<String> {
     let mut names = files_in(&project().join("scenarios"), "toml", "");
     names.retain(|name| !name.starts_with(SWEEPS) && !name.starts_with(CONDITIONS));
@@ -26,7 +26,12 @@ pub(crate) fn scenarios() -> Vec<String> {
     names
 }
 
-/// The names of the built-in sweeps.
+/// What users call the scenario with this path.
+pub(crate) fn short_name(path: &str) -> &str {
+    path.split_once('/').map_or(path, |(_, name)| name)
+}
+
+/// The paths of the built-in sweeps.
 pub(crate) fn sweeps() -> Vec<String> {
     let mut names = files_in(&project().join("scenarios").join(SWEEPS), "toml", SWEEPS);
     names.sort_unstable();

@@ -300,7 +300,7 @@ fn recommended_settings_keep_their_promises_on_real_servers() {
 #[test]
 fn a_preset_names_the_versions_of_its_samples_or_says_that_it_has_none() {
     let measured = presets();
-    for name in built_in::all_scenarios().filter_map(|built_in| built_in.name.strip_prefix("systems/")) {
+    for name in built_in::all_scenarios().filter_map(|built_in| built_in.path.strip_prefix("systems/")) {
         let mut expected = "from documentation only".to_owned();
         if measured.contains_key(name) {
             let versions: BTreeSet<String> =

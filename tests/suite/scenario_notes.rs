@@ -126,7 +126,7 @@ fn detection_times_and_message_counts_of_well_known_systems() {
             &["cluster.nodes=500", "topology.observers=all", "topology.interval=2s"],
             124_750.0..=124_750.0,
         ),
-        ("three-regions", &[], 250.0..=251.0),
+        ("hierarchical", &["cluster.regions={ap=166,eu=167,us=167}"], 250.0..=251.0),
     ] {
         let short = ["duration=14s", "warmup=4s", "faults=[]"];
         let [found] = measure(scenario, &[&short, sets].concat(), ["messages_per_s"]);

@@ -224,12 +224,12 @@ fn shared_traffic_gives_the_same_results_for_the_built_in_and_rich_scenarios() {
     let mut groups: Vec<(String, Vec<Scenario>)> = Vec::new();
     for built_in in built_in::all_scenarios() {
         let files = || FileLoader::from(built_in.input_files());
-        let scenario = read_scenario(built_in.name, built_in.text, files(), &[]).expect("it is valid");
+        let scenario = read_scenario(built_in.path, built_in.text, files(), &[]).expect("it is valid");
         // Large clusters take long.
         if scenario.cluster().members <= 300 {
             let short = ["duration=100s", "warmup=5s"];
-            let scenarios = with_each_detector(built_in.name, built_in.text, files, &short);
-            groups.push((built_in.name.to_owned(), scenarios));
+            let scenarios = with_each_detector(built_in.path, built_in.text, files, &short);
+            groups.push((built_in.path.to_owned(), scenarios));
         }
     }
     let all_keys = project().join("tests/data/all-keys");

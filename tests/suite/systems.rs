@@ -139,10 +139,10 @@ const NETWORKS: &[Row] = &[
     ("bfd", &[], 80, Cluster, Bounds(0.6, 0.77, 0.9)),
     ("vrrp", &[], 40, Cluster, Bounds(2.609, 3.109, 3.609)),
     ("memcache-pool", &[], 20, Cluster, Bounds(4.0, 5.0, 6.01)),
-    ("replicated-monitor", &[], 60, Cluster, Mean(5.0)),
-    ("three-regions", &[], 20, First, Bounds(4.0, 5.0, 6.0)),
-    ("three-regions", &[], 20, Cluster, Bounds(4.05, 5.076, 6.101)),
-    ("two-of-three", &[], 20, Cluster, Mean(12.5)),
+    ("standby", &["faults.1.at.between.1=18m"], 60, Cluster, Mean(3.05)),
+    ("three-channels", &["network.loss=0"], 40, Cluster, Bounds(1.5, 2.0, 2.5)),
+    ("hierarchical", &["network.latency.value=1ms"], 20, First, Bounds(4.0, 5.0, 6.0)),
+    ("hierarchical", &[], 20, Cluster, Bounds(4.1, 5.1, 6.1)),
 ];
 
 /// The scenario of a row.

@@ -73,7 +73,7 @@ test("the CSV of a sweep is that of its command", async ({ page }) => {
 
 test("hbsim play starts with a file of the user, and with the log that it names", async ({ page }, info) => {
   const file = info.outputPath("page.html");
-  const own = "scenarios/measured-pauses.toml --nodes 5 --seed 3 --replications 1";
+  const own = "scenarios/faults/measured-pauses.toml --nodes 5 --seed 3 --replications 1";
   shell(`hbsim play ${own} --out '${file}'`);
   await open(page, "", file);
   await expect(score(page)).toBeVisible();

@@ -27,7 +27,7 @@ fn simulate(scenario: &Scenario) -> EngineOutput {
 fn the_estimate_matches_the_real_cost_for_all_built_in_scenarios() {
     for built_in in built_in::all_scenarios() {
         let mut scenario =
-            scenario_with(built_in.input_files(), built_in.name, built_in.text, &["warmup=0s"]);
+            scenario_with(built_in.input_files(), built_in.path, built_in.text, &["warmup=0s"]);
         let has_partition = scenario.faults.iter().any(|fault| fault.kind() == "partition");
         let votes = scenario.topology.message_kinds().contains(&"vote");
         if has_partition
@@ -46,8 +46,8 @@ fn the_estimate_matches_the_real_cost_for_all_built_in_scenarios() {
         let messages = run.traffic.sent.iter().sum::<u64>() as f64 / estimate.messages;
         let events = run.events as f64 / estimate.events;
         // Crashed nodes send nothing, and not every heartbeat needs a check. Unnecessary elections come on top.
-        assert!((0.4..=1.02).contains(&messages), "{}: {messages} of the messages", built_in.name);
-        assert!((0.35..=1.05).contains(&events), "{}: {events} of the events", built_in.name);
+        assert!((0.4..=1.02).contains(&messages), "{}: {messages} of the messages", built_in.path);
+        assert!((0.35..=1.05).contains(&events), "{}: {events} of the events", built_in.path);
     }
 }
 

@@ -22,7 +22,7 @@ fn each_scenario(mut check: impl FnMut(&str, &Scenario)) {
     };
     for built_in in built_in::all_scenarios() {
         let sets = ["duration=90s", "warmup=0s", "network.loss=0.05"];
-        read(built_in.name, built_in.text, &sets, built_in.input_files().into());
+        read(built_in.path, built_in.text, &sets, built_in.input_files().into());
     }
     let all_keys = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/all-keys");
     for entry in std::fs::read_dir(&all_keys).expect("a folder") {

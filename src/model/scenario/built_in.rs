@@ -4,100 +4,152 @@ use crate::base::config::{InputFile, InputFiles};
 
 /// A built-in scenario, sweep or conditions file.
 pub struct BuiltIn {
-    /// The name of its file in `scenarios/` without `.toml`.
-    pub name: &'static str,
+    /// Its file in `scenarios/`, without `.toml`.
+    pub path: &'static str,
     /// Its content.
     pub text: &'static str,
     /// The files that it names, with their content.
     files: &'static [(&'static str, &'static str)],
 }
 
+/// Example scenarios about one subject. They share a folder.
+struct Subject {
+    /// Its heading in `hbsim list`.
+    heading: &'static str,
+    /// In the order in which they are best read.
+    scenarios: &'static [BuiltIn],
+}
+
+/// A list of files in `scenarios/`. After `with` follow the files that a scenario names, as it writes them.
 macro_rules! built_in {
-    ($(#[$meta:meta])* $list:ident: $($name:literal $(with $($file:literal)+)?,)+) => {
-        $(#[$meta])*
-        pub(crate) const $list: &[BuiltIn] = &[$(BuiltIn {
-            name: $name,
-            text: include_str!(concat!("../../../scenarios/", $name, ".toml")),
-            files: &[$($(($file, include_str!(concat!("../../../scenarios/", $file))),)+)?],
-        },)+];
+    ($($path:literal $(with $($file:literal)+)?,)+) => {
+        &[$(BuiltIn {
+            path: $path,
+            text: include_str!(concat!("../../../scenarios/", $path, ".toml")),
+            // All folders of scenarios are beside `measured`, so each name leads to the same file from there.
+            files: &[$($(($file, include_str!(concat!("../../../scenarios/measured/", $file))),)+)?],
+        },)+]
     };
 }
 
-built_in! {
-    /// The example scenarios, in the recommended order.
-    EXAMPLES:
-    "first",
-    "game",
-    "timeout-or-misses",
-    "scan",
-    "pull",
-    "refused",
-    "fall-and-rise",
-    "lossy-network",
-    "ties",
-    "short-timeout",
-    "heavy-tail",
-    "measured-network" with "measured/ping.log",
-    "bursts",
-    "tcp",
-    "three-channels",
-    "two-of-three",
-    "rare-false-positives",
-    "steps",
-    "phi-learns",
-    "adaptive",
-    "memcache-pool",
-    "restarting-nodes",
-    "flapping",
-    "gc-pauses",
-    "measured-pauses" with "measured/gc.log",
-    "drifting-clocks",
-    "monitor-dies",
-    "paused-monitor",
-    "standby",
-    "replicated-monitor",
-    "replicated-monitors",
-    "lease",
-    "overload",
-    "backlog",
-    "peers",
-    "split-brain",
-    "one-way",
-    "gossip",
-    "swim",
-    "swim-lifeguard",
-    "hierarchical",
-    "coordinator-dies",
-    "three-regions",
-    "leader",
-    "leader-tight",
-    "raft-paper",
-    "isolated-leader",
-    "hung-node",
-    "restart-loop",
-    "circuit-breaker",
-    "paused-lease-holder",
-    "fencing",
-    "bad-hour",
-    "same-crashes/centralized",
-    "same-crashes/pull",
-    "same-crashes/peers",
-    "same-crashes/gossip",
-    "same-crashes/swim",
-    "same-crashes/hierarchical",
-    "same-heartbeats/timeout",
-    "same-heartbeats/misses",
-    "same-heartbeats/phi-normal",
-    "same-heartbeats/phi-logistic",
-    "same-heartbeats/phi-exponential",
-    "same-heartbeats/chen",
-    "same-heartbeats/bertier",
-    "same-heartbeats/percentile",
-}
+/// The scenarios with which `hbsim list` begins. They show detection time, and the three usual causes of false positives.
+const FOR_NEWCOMERS: [&str; 5] = ["first", "game", "lossy-network", "gc-pauses", "split-brain"];
+const START_HEADING: &str = "Start here";
 
-built_in! {
-    /// Real systems with their default settings.
-    SYSTEMS:
+/// The example scenarios.
+const SUBJECTS: &[Subject] = &[
+    Subject { heading: START_HEADING, scenarios: built_in!["first",] },
+    Subject {
+        heading: "Intervals and timeouts",
+        scenarios: built_in![
+            "basics/game",
+            "basics/timeout-or-misses",
+            "basics/scan",
+            "basics/ties",
+            "basics/fall-and-rise",
+            "basics/refused",
+            "basics/rare-false-positives",
+        ],
+    },
+    Subject {
+        heading: "Latency and packet loss",
+        scenarios: built_in![
+            "networks/lossy-network",
+            "networks/heavy-tail",
+            "networks/measured-network" with "../measured/ping.log",
+            "networks/bursts",
+            "networks/retried-heartbeats",
+            "networks/tcp",
+            "networks/three-channels",
+        ],
+    },
+    Subject {
+        heading: "Detectors that learn",
+        scenarios: built_in![
+            "detectors/steps",
+            "detectors/phi-learns",
+            "detectors/adaptive",
+            "detectors/memcache-pool",
+        ],
+    },
+    Subject {
+        heading: "Pauses, partitions and other faults",
+        scenarios: built_in![
+            "faults/gc-pauses",
+            "faults/measured-pauses" with "../measured/gc.log",
+            "faults/split-brain",
+            "faults/one-way",
+            "faults/restarting-nodes",
+            "faults/flapping",
+            "faults/drifting-clocks",
+            "faults/bad-hour",
+        ],
+    },
+    Subject {
+        heading: "When the monitor fails",
+        scenarios: built_in![
+            "monitors/monitor-dies",
+            "monitors/paused-monitor",
+            "monitors/standby",
+            "monitors/monitor-quorum",
+            "monitors/coordinator-dies",
+            "monitors/overload",
+            "monitors/backlog",
+        ],
+    },
+    Subject {
+        heading: "Topologies",
+        scenarios: built_in![
+            "topologies/pull",
+            "topologies/peers",
+            "topologies/gossip",
+            "topologies/swim",
+            "topologies/swim-lifeguard",
+            "topologies/hierarchical",
+            "topologies/leader",
+            "topologies/leader-tight",
+            "topologies/raft-paper",
+            "topologies/isolated-leader",
+        ],
+    },
+    Subject {
+        heading: "What clients experience",
+        scenarios: built_in![
+            "clients/hung-node",
+            "clients/restart-loop",
+            "clients/circuit-breaker",
+            "clients/paused-lease-holder",
+            "clients/fencing",
+        ],
+    },
+    Subject {
+        heading: "The same crashes in six topologies",
+        scenarios: built_in![
+            "topologies/same-crashes/centralized",
+            "topologies/same-crashes/pull",
+            "topologies/same-crashes/peers",
+            "topologies/same-crashes/gossip",
+            "topologies/same-crashes/swim",
+            "topologies/same-crashes/hierarchical",
+        ],
+    },
+    Subject {
+        heading: "The same heartbeats for eight detectors",
+        scenarios: built_in![
+            "detectors/same-heartbeats/timeout",
+            "detectors/same-heartbeats/misses",
+            "detectors/same-heartbeats/phi-normal",
+            "detectors/same-heartbeats/phi-logistic",
+            "detectors/same-heartbeats/phi-exponential",
+            "detectors/same-heartbeats/chen",
+            "detectors/same-heartbeats/bertier",
+            "detectors/same-heartbeats/percentile",
+        ],
+    },
+];
+
+/// Real systems with their default settings.
+pub(crate) const SYSTEMS: &[BuiltIn] = built_in![
     "systems/kubernetes-node",
     "systems/kubernetes-eviction",
     "systems/kubernetes-liveness",
@@ -139,28 +191,21 @@ built_in! {
     "systems/consul-check",
     "systems/bfd",
     "systems/vrrp",
-}
+];
 
-built_in! {
-    /// Sweeps. Each stands for many scenarios.
-    SWEEPS:
+/// Sweeps. Each stands for many scenarios.
+pub(crate) const SWEEPS: &[BuiltIn] = built_in![
     "sweeps/interval-timeout",
     "sweeps/loss",
     "sweeps/pauses",
     "sweeps/failed-requests",
     "sweeps/phi-threshold",
     "sweeps/detectors",
-}
+];
 
-built_in! {
-    /// Conditions, from the best to the worst.
-    CONDITIONS:
-    "conditions/quiet",
-    "conditions/rack",
-    "conditions/zone",
-    "conditions/busy",
-    "conditions/wan",
-}
+/// Conditions, from the best to the worst.
+pub(crate) const CONDITIONS: &[BuiltIn] =
+    built_in!["conditions/quiet", "conditions/rack", "conditions/zone", "conditions/busy", "conditions/wan",];
 
 /// Products whose presets do not start with their name, each with the start of the names that they have instead.
 const OTHER_PRODUCT_NAMES: &[(&str, &str)] = &[
@@ -178,20 +223,20 @@ const OTHER_PRODUCT_NAMES: &[(&str, &str)] = &[
 ];
 
 impl BuiltIn {
-    /// The name without the folder.
-    pub(crate) fn stem(&self) -> &'static str {
-        self.name.rsplit_once('/').map_or(self.name, |(_, stem)| stem)
+    /// What users call it: its path without the subject, such as `gc-pauses` or `same-crashes/gossip`.
+    pub fn name(&self) -> &'static str {
+        self.path.split_once('/').map_or(self.path, |(_, name)| name)
     }
 
-    /// Whether this is its name, with or without the folder.
+    /// Whether this is its name or its path.
     fn has_name(&self, name: &str) -> bool {
-        self.name == name || self.stem() == name
+        self.path == name || self.name() == name
     }
 
     /// The products that a preset describes: `kubernetes` and `k8s`.
     pub(crate) fn products(&self) -> impl Iterator<Item = &'static str> {
-        let first_word = self.stem().split('-').take(1);
-        let others = OTHER_PRODUCT_NAMES.iter().filter(|(_, start)| self.stem().starts_with(start));
+        let first_word = self.name().split('-').take(1);
+        let others = OTHER_PRODUCT_NAMES.iter().filter(|(_, start)| self.name().starts_with(start));
         first_word.chain(others.map(|(product, _)| *product))
     }
 
@@ -206,15 +251,32 @@ impl BuiltIn {
     }
 }
 
-/// All single scenarios: the examples and the real systems.
-pub fn all_scenarios() -> impl Iterator<Item = &'static BuiltIn> {
-    EXAMPLES.iter().chain(SYSTEMS)
+fn examples() -> impl Iterator<Item = &'static BuiltIn> {
+    SUBJECTS.iter().flat_map(|subject| subject.scenarios)
 }
 
-/// The scenarios in a folder, in the order of their list.
-pub(crate) fn scenarios_in(folder: &str) -> impl Iterator<Item = &'static BuiltIn> {
-    let is_in = move |name: &str| name.rsplit_once('/').is_some_and(|(parent, _)| parent == folder);
-    all_scenarios().filter(move |built_in| is_in(built_in.name))
+/// Each example once, below its heading. Those for newcomers come first.
+pub(crate) fn examples_by_heading() -> Vec<(&'static str, Vec<&'static BuiltIn>)> {
+    let for_newcomers = FOR_NEWCOMERS.map(|name| find(name).expect("it is built in"));
+    let mut groups = vec![(START_HEADING, for_newcomers.to_vec())];
+    for Subject { heading, scenarios } in SUBJECTS.iter().filter(|subject| subject.heading != START_HEADING) {
+        let others = scenarios.iter().filter(|scenario| !FOR_NEWCOMERS.contains(&scenario.name()));
+        groups.push((heading, others.collect()));
+    }
+    groups
+}
+
+/// All single scenarios: the examples and the real systems.
+pub fn all_scenarios() -> impl Iterator<Item = &'static BuiltIn> {
+    examples().chain(SYSTEMS)
+}
+
+/// The scenarios of a group that is meant to be compared: `systems`, `same-crashes` or `same-heartbeats`. A subject is
+/// no such group, because its scenarios differ in everything.
+pub(crate) fn scenarios_in(group: &str) -> impl Iterator<Item = &'static BuiltIn> {
+    let is_in = move |name: &str| name.split_once('/').is_some_and(|(folder, _)| folder == group);
+    let systems = SYSTEMS.iter().filter(move |system| is_in(system.path));
+    examples().filter(move |example| is_in(example.name())).chain(systems)
 }
 
 /// The presets of a product such as `kafka`.
@@ -222,16 +284,17 @@ pub(crate) fn presets_of(product: &str) -> impl Iterator<Item = &'static BuiltIn
     SYSTEMS.iter().filter(move |system| system.products().any(|name| name.eq_ignore_ascii_case(product)))
 }
 
-/// The content of a file that a built-in scenario names.
+/// The content of a file that a built-in scenario names, such as `measured/ping.log`.
 pub(crate) fn find_file(name: &str) -> Option<&'static str> {
     let mut files = all_scenarios().flat_map(|built_in| built_in.files);
-    files.find(|(file, _)| *file == name).map(|(_, text)| *text)
+    files
+        .find(|(file, _)| file.trim_start_matches("../") == name.trim_start_matches("../"))
+        .map(|(_, text)| *text)
 }
 
-/// The scenario or sweep with this name. Real systems and sweeps can be named without their folder.
+/// The scenario or sweep with this name or path.
 pub fn find(name: &str) -> Option<&'static BuiltIn> {
-    let others = || SYSTEMS.iter().chain(SWEEPS).find(|built_in| built_in.has_name(name));
-    EXAMPLES.iter().find(|built_in| built_in.name == name).or_else(others)
+    all_scenarios().chain(SWEEPS).find(|built_in| built_in.has_name(name))
 }
 
 /// The conditions with this name, with or without the folder.
@@ -239,9 +302,9 @@ pub fn find_conditions(name: &str) -> Option<&'static BuiltIn> {
     CONDITIONS.iter().find(|conditions| conditions.has_name(name))
 }
 
-/// The short names of all scenarios and sweeps.
+/// The names of all scenarios and sweeps.
 pub(crate) fn all_names() -> impl Iterator<Item = &'static str> {
-    EXAMPLES.iter().map(|built_in| built_in.name).chain(SYSTEMS.iter().chain(SWEEPS).map(BuiltIn::stem))
+    all_scenarios().chain(SWEEPS).map(BuiltIn::name)
 }
 
 #[cfg(test)]
@@ -251,23 +314,27 @@ mod tests {
     #[test]
     fn every_name_is_unique() {
         let mut names: Vec<&str> = all_names().collect();
-        names.extend(SYSTEMS.iter().chain(SWEEPS).map(|built_in| built_in.name));
-        names.extend(CONDITIONS.iter().map(|conditions| conditions.name));
+        names.extend(
+            all_scenarios().chain(SWEEPS).map(|built_in| built_in.path).filter(|path| *path != "first"),
+        );
+        names.extend(CONDITIONS.iter().map(|conditions| conditions.path));
         names.sort_unstable();
         let count = names.len();
         names.dedup();
         assert_eq!(names.len(), count, "{names:?}");
         for name in names {
             let found = find(name).or_else(|| find_conditions(name)).expect("found by its name");
-            assert!(found.has_name(name), "{name}: {}", found.name);
+            assert!(found.has_name(name), "{name}: {}", found.path);
         }
     }
 
     #[test]
     fn a_folder_name_selects_its_scenarios() {
-        let named = |folder| scenarios_in(folder).map(|built_in| built_in.name).collect::<Vec<_>>();
+        let named = |folder| scenarios_in(folder).map(BuiltIn::name).collect::<Vec<_>>();
         assert_eq!(named("systems").len(), SYSTEMS.len());
         assert_eq!(named("same-crashes").len(), 6);
-        assert!(named("sweeps").is_empty() && named("conditions").is_empty() && named("").is_empty());
+        for no_group in ["sweeps", "conditions", "faults", ""] {
+            assert!(named(no_group).is_empty(), "{no_group}");
+        }
     }
 }

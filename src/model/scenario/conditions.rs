@@ -50,7 +50,7 @@ crate::table! {
 impl Conditions {
     /// What the key `conditions` of a scenario can be.
     pub(super) fn name_or_table() -> ValueType {
-        let names = ValueType::OneOf(CONDITIONS.iter().map(BuiltIn::stem).collect());
+        let names = ValueType::OneOf(CONDITIONS.iter().map(BuiltIn::name).collect());
         ValueType::AnyOf(vec![names, Conditions::value_type()])
     }
 
@@ -66,7 +66,7 @@ impl Conditions {
             _ => None,
         };
         let Some(built_in) = built_in else { return position.mismatch(value, Conditions::name_or_table()) };
-        let document = Document::parse(built_in.name, built_in.text).expect("built-in conditions are TOML");
+        let document = Document::parse(built_in.path, built_in.text).expect("built-in conditions are TOML");
         position.read(document.root(), context)
     }
 

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::golden::{difference, must_all_agree, scenarios};
+use crate::golden::{difference, must_all_agree, scenarios, short_name};
 use crate::program::{hbsim_ok, hbsim_with_input, project};
 
 #[test]
@@ -69,8 +69,8 @@ impl Claims {
 
 /// Changes that make long scenarios shorter.
 const SHORTER: &[(&str, &[&str])] = &[
-    ("lease", &["--set", "duration=30m", "--set", "faults.0.at.between=[\"2m\",\"28m\"]"]),
-    ("replicated-monitors", &["--set", "duration=20m", "--set", "faults.0.at.between=[\"2m\",\"18m\"]"]),
+    ("retried-heartbeats", &["--set", "duration=30m", "--set", "faults.0.at.between=[\"2m\",\"28m\"]"]),
+    ("monitor-quorum", &["--set", "duration=20m", "--set", "faults.0.at.between=[\"2m\",\"18m\"]"]),
     ("fall-and-rise", &["--set", "duration=1h", "--set", "faults.0.at.between=[\"5m\",\"50m\"]"]),
 ];
 
@@ -91,12 +91,13 @@ const MIN_AGREEING: &[(&str, usize)] = &[
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn theory_agrees_with_the_simulation_of_every_built_in_scenario() {
-    for name in scenarios().iter().filter(|name| !name.starts_with("systems/")) {
-        let shorter = SHORTER.iter().find(|(long, _)| long == name).map_or(&[][..], |(_, sets)| *sets);
+    for path in scenarios().iter().filter(|path| !path.starts_with("systems/")) {
+        let name = short_name(path);
+        let shorter = SHORTER.iter().find(|(long, _)| *long == name).map_or(&[][..], |(_, sets)| *sets);
         let run = ["explain", name, "--run", "--quiet", "--format", "json", "--replications", "6"];
         let claims = Claims::parse(&hbsim_ok(&[&run[..], shorter].concat()).stdout);
         claims.assert_none_disagrees(name);
-        let min = MIN_AGREEING.iter().find(|(known, _)| known == name).map_or(0, |(_, min)| *min);
+        let min = MIN_AGREEING.iter().find(|(known, _)| *known == name).map_or(0, |(_, min)| *min);
         assert!(claims.agreeing(None) >= min, "{name}: {} claims agree, not {min}", claims.agreeing(None));
     }
 }

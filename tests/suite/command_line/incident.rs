@@ -33,7 +33,12 @@ fn the_timeout_covers_the_pause_and_one_interval() {
 #[test]
 fn the_exit_code_says_whether_the_logs_explain_the_alarm() {
     for (log, arguments, code, text) in [
-        (PAUSE, "kafka-consumer --set session.timeout.ms=10000 --at 2024-05-17T01:02:10Z", 0, "from 01:02:00.000"),
+        (
+            PAUSE,
+            "kafka-consumer --set session.timeout.ms=10000 --at 2024-05-17T01:02:10Z",
+            0,
+            "from 01:02:00.000",
+        ),
         (PAUSE, "mongodb --at 03:02", 0, "electionTimeoutMillis=1"),
         (OUTAGE, "bfd --at 00:00:30 --ping-start 2024-05-16T23:59:30", 0, "2 lost pings"),
         (PAUSE, "kafka-consumer --at 03:02", 1, "nothing worse than a pause of 12.4 s"),

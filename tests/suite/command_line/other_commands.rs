@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use crate::csv_table::CsvTable;
-use crate::golden::{scenarios, sweeps};
+use crate::golden::{scenarios, short_name, sweeps};
 use crate::program::{ProgramOutput, command, hbsim, hbsim_ok, project, run, scratch, utf8};
 
 /// Runs `hbsim` in another folder than that of the project.
@@ -40,7 +40,7 @@ fn check_estimates_the_cost_and_writes_no_files() {
 #[test]
 fn check_names_the_source_of_measured_latencies() {
     let report = hbsim_ok(&["check", "measured-network"]).stdout;
-    assert!(report.contains("empirical, half of 177 round trips from measured/ping.log"), "{report}");
+    assert!(report.contains("empirical, half of 177 round trips from ../measured/ping.log"), "{report}");
 }
 
 #[test]
@@ -49,8 +49,8 @@ fn nodes_changes_the_size_and_keeps_the_proportions_of_regions() {
     let expected = resolved(&["first", "--set", "cluster.nodes=70"]);
     assert_eq!(resolved(&["first", "--nodes", "70"]), expected);
     assert_eq!(resolved(&["first", "--set", "cluster.nodes=5", "--nodes", "70"]), expected);
-    let regions = resolved(&["three-regions", "--nodes", "100"]);
-    for line in ["ap = 33", "eu = 34", "us = 33"] {
+    let regions = resolved(&["hierarchical", "--nodes", "100"]);
+    for line in ["asia = 33", "europe = 40", "us = 27"] {
         assert!(regions.lines().any(|found| found == line), "{line}\n{regions}");
     }
     let sweep = |option: &str, value: &str| {
@@ -60,7 +60,7 @@ fn nodes_changes_the_size_and_keeps_the_proportions_of_regions() {
     };
     assert_eq!(sweep("--nodes", "70"), sweep("--set", "cluster.nodes=70"));
     for (name, nodes, words) in [
-        ("three-regions", "2", "each of the 3 regions needs at least one node"),
+        ("hierarchical", "2", "each of the 3 regions needs at least one node"),
         ("first", "400000000", "--> --nodes 400000000"),
         ("first", "0", "0 is not in 1.."),
     ] {
@@ -80,7 +80,7 @@ fn show_prints_the_original_file() {
         let file = format!("scenarios/{name}.toml");
         let text = fs::read_to_string(project().join(&file)).expect("the scenario");
         assert_eq!(hbsim_ok(&["show", &file]).stdout, text, "{name}");
-        assert_eq!(hbsim_ok(&["show", &name]).stdout, text, "{name}");
+        assert_eq!(hbsim_ok(&["show", short_name(&name)]).stdout, text, "{name}");
     }
     let output = hbsim(&["show", "first", "--seed", "3"]);
     assert!(output.code == Some(2) && output.stderr.contains("--resolved"), "{}", output.stderr);
@@ -92,14 +92,16 @@ fn a_built_in_scenario_with_a_file_can_be_copied_and_changed() {
     let run = |name: &str| hbsim_in(&folder, &["run", name, "--replications", "1", "--format", "csv"]);
     let expected = run("measured-network");
     assert_eq!(expected.code, Some(0));
-    fs::create_dir(folder.join("measured")).expect("the folder can be created");
+    for subfolder in ["measured", "mine"] {
+        fs::create_dir(folder.join(subfolder)).expect("the folder can be created");
+    }
     for (name, file) in
-        [("measured-network", "measured-network.toml"), ("measured/ping.log", "measured/ping.log")]
+        [("measured-network", "mine/measured-network.toml"), ("measured/ping.log", "measured/ping.log")]
     {
         fs::write(folder.join(file), hbsim_in(&folder, &["show", name]).stdout)
             .expect("the file can be written");
     }
-    assert_eq!(run("measured-network.toml").stdout, expected.stdout);
+    assert_eq!(run("mine/measured-network.toml").stdout, expected.stdout);
     // A file that an argument names is in the current folder.
     fs::write(folder.join("mine.log"), "Reply from 192.0.2.1: bytes=32 time=40ms TTL=57\n").expect("a file");
     let set = ["check", "measured-network", "--set", "network.latency.file=mine.log"];
@@ -119,7 +121,7 @@ fn list_contains_every_scenario_and_sweep() {
     for name in systems.iter().filter_map(|name| name.strip_prefix("systems/")) {
         assert!(list.split_whitespace().any(|word| word == name), "{name} is missing in\n{list}");
     }
-    for name in &others {
+    for name in others.iter().map(|path| short_name(path)) {
         assert!(line_of(name).split_whitespace().count() > 3, "{name} has a description");
     }
     let sweeps = sweeps();
@@ -134,9 +136,11 @@ fn list_contains_every_scenario_and_sweep() {
         assert!(hbsim_ok(&["sweep", name, "--dry-run"]).stdout.contains(" cells in "), "{name}");
         assert!(hbsim(&["run", name]).stderr.contains(&format!("use hbsim sweep {name}")), "{name}");
     }
-    let described = list.lines().filter(|line| line.contains("  ")).count();
-    assert_eq!(described, others.len() + sweeps.len(), "{list}");
-    assert_eq!(hbsim_ok(&["list", "scenarios"]).stdout.lines().count(), others.len());
+    let described = |list: &str| list.lines().filter(|line| line.trim_start().contains("  ")).count();
+    assert_eq!(described(&list), others.len() + sweeps.len(), "{list}");
+    assert_eq!(described(&hbsim_ok(&["list", "scenarios"]).stdout), others.len());
+    assert!(list.starts_with("Start here:\n  first "), "{list}");
+    assert!(list.lines().all(|line| line.chars().count() <= 80), "{list}");
     assert_eq!(hbsim_ok(&["list", "sweeps"]).stdout.lines().count(), sweeps.len());
     let csv = hbsim_ok(&["list", "sweeps", "--format", "csv"]).stdout;
     assert!(csv.starts_with("name,about\ninterval-timeout,"), "{csv}");

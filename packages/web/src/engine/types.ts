@@ -92,6 +92,7 @@ export interface Answer<Data = unknown> {
 export interface BuiltIn {
   name: string;
   kind: "scenario" | "sweep" | "system";
+  heading: string;
   about: string;
 }
 

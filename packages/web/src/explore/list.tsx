@@ -6,8 +6,6 @@ import { useAnswer } from "../engine/hooks";
 import type { BuiltIn } from "../engine/types";
 import { type Link, writeLink } from "../link";
 
-const GROUPS = { scenario: "Examples", sweep: "Sweeps", system: "Real systems" };
-
 /** The visitor's latest text. It stays in the list after another scenario was chosen. */
 let lastEdit: Link | undefined;
 
@@ -16,8 +14,8 @@ export function List({ link, current }: { link: Link; current: string }) {
   const [search, setSearch] = useState("");
   const all = useAnswer<BuiltIn[]>(quick, "list_built_in").fresh?.data ?? [];
   const words = search.toLowerCase().split(" ");
-  const found = all.filter(({ name, kind, about }) =>
-    words.every((word) => `${name} ${kind} ${about}`.toLowerCase().includes(word)),
+  const found = all.filter(({ name, heading, about }) =>
+    words.every((word) => `${name} ${heading} ${about}`.toLowerCase().includes(word)),
   );
   const list = useRef<HTMLUListElement>(null);
   const isLoaded = all.length > 0;
@@ -34,9 +32,9 @@ export function List({ link, current }: { link: Link; current: string }) {
         onInput={(event) => setSearch(event.currentTarget.value)}
       />
       <ul ref={list}>
-        {found.map(({ name, kind, about }, index) => (
+        {found.map(({ name, heading, about }, index) => (
           <li key={name}>
-            {kind !== found[index - 1]?.kind && <div class="group">{GROUPS[kind]}</div>}
+            {heading !== found[index - 1]?.heading && <div class="group">{heading}</div>}
             <a
               href={writeLink({ screen: "explore", scenario: name, embed: link.embed })}
               aria-current={name === current && "page"}

@@ -177,13 +177,13 @@ fn imported_runs_must_have_the_same_results() {
 #[test]
 fn runs_of_all_built_in_scenarios_are_read_back_unchanged() {
     for built_in in built_in::all_scenarios() {
-        let mut document = Document::parse(built_in.name, built_in.text).expect("a document");
+        let mut document = Document::parse(built_in.path, built_in.text).expect("a document");
         for set in ["duration=90s", "warmup=0s", "network.loss=0.05"] {
             document.set(set).expect("a change");
         }
         // Some scenarios are not valid with the shorter duration.
         if let Ok(scenario) = Scenario::read(&document, built_in.input_files()) {
-            assert_unchanged(built_in.name, &scenario);
+            assert_unchanged(built_in.path, &scenario);
         }
     }
 }

@@ -6,7 +6,7 @@ use crate::model::scenario::{Scenario, built_in};
 /// A system with these arguments of `--set`, separated by spaces.
 fn read(system: &str, sets: &str) -> Result<Scenario, String> {
     let system = built_in::find(system).expect(system);
-    let mut document = Document::parse(system.name, system.text)?;
+    let mut document = Document::parse(system.path, system.text)?;
     sets.split_whitespace().try_for_each(|set| document.set(set))?;
     Ok(Scenario::read(&document, system.input_files())?)
 }
@@ -14,10 +14,10 @@ fn read(system: &str, sets: &str) -> Result<Scenario, String> {
 #[test]
 fn every_parameter_agrees_with_the_keys_of_its_system() {
     for system in built_in::SYSTEMS {
-        let unchanged = read(system.name, "").expect(system.name);
+        let unchanged = read(system.path, "").expect(system.path);
         for parameter in &unchanged.parameters {
             let (name, default) = (&parameter.name, parameter.default);
-            let with = |value: f64| read(system.name, &format!("{name}={value}")).expect(name);
+            let with = |value: f64| read(system.path, &format!("{name}={value}")).expect(name);
             assert_eq!(with(default).to_resolved_toml(), unchanged.to_resolved_toml(), "{name}");
             // Twice as much would break a rule of the system.
             let is_limited = ["ProbeTimeout", "leader-elect-renew-deadline", "loop_wait", "retry_timeout"]
