@@ -6,7 +6,6 @@ mod check;
 mod command_line;
 mod compare;
 mod describe;
-mod execution;
 mod experiment;
 mod explain;
 mod incident;
@@ -23,10 +22,10 @@ mod sweep;
 mod trace;
 mod tune;
 mod why;
+mod workspace;
 
 pub(crate) use check::{CostEstimate, check};
 pub(crate) use command_line::{STANDARD_INPUT, quote_for_shell};
-pub(crate) use execution::{Budget, Detail, Execution};
 pub use experiment::Experiment;
 pub use input::ConditionsInput;
 pub use input::ScenarioInput;
@@ -38,6 +37,7 @@ pub(crate) use run::timeline;
 pub use session::Session;
 pub use simulation::Simulation;
 pub(crate) use trace::{TRACE_SIGNATURE, TraceRequest, TracedNodes, trace};
+pub(crate) use workspace::{Budget, Detail, Workspace};
 
 use crate::answers::formats::Report;
 use crate::base::error::Error;
@@ -49,7 +49,7 @@ impl Session {
     pub fn answer(&self, request: &Request) -> Result<Report, Error> {
         match request {
             Request::Run { .. } | Request::Sweep { .. } | Request::Compare { .. } | Request::Tune { .. } => {
-                Job::prepare(request.clone())?.execute(&mut Execution::new(self))
+                Job::prepare(request.clone())?.execute(&mut Workspace::new(self))
             }
             Request::Why { scenario, run, wrong_opinion, crash } => {
                 why::why(scenario, *run, why::Subject::new(*wrong_opinion, *crash)?, self)

@@ -5,7 +5,7 @@ mod tables;
 #[cfg(test)]
 mod tests;
 
-use crate::analysis::single_run::ScenarioRunner;
+use crate::analysis::single_run::footprint_of;
 use crate::base::units::numbers::format_bytes;
 use crate::base::units::time::Span;
 use crate::engine::network::Transport;
@@ -53,9 +53,13 @@ const PAYLOAD_BYTES_PER_S: f64 = 3e9;
 const MAX_EVENTS: f64 = 1e13;
 
 impl RunCost {
-    /// Estimates the cost of one simulation.
-    pub(crate) fn of(simulation: &ScenarioRunner<'_>) -> RunCost {
-        let scenario = simulation.scenario;
+    /// Estimates the cost of one run.
+    pub(crate) fn of(scenario: &Scenario) -> RunCost {
+        RunCost::with_detector_cost(scenario, false).0
+    }
+
+    /// The cost of a run and, of that, the cost of its detector.
+    pub(super) fn with_detector_cost(scenario: &Scenario, counts_by_second: bool) -> (RunCost, DetectorCost) {
         let cluster = scenario.cluster();
         let topology = scenario.topology_model();
         let interval = scenario.heartbeat_timing().interval.seconds()
@@ -68,7 +72,7 @@ impl RunCost {
         }
         let heartbeats = members * (scenario.duration.seconds() / interval);
         let fault_changes = expected_fault_changes(scenario);
-        let footprint = simulation.footprint();
+        let footprint = footprint_of(scenario);
         let kinds = scenario.topology.message_kinds().len() as f64;
         let copies = MessageCopies::of(&scenario.network);
         let in_flight = cost.messages * copies.time_in_flight_s(scenario.duration) / interval;
@@ -82,8 +86,8 @@ impl RunCost {
         };
         let handshake_events = if scenario.has_handshakes() { 2.0 * cost.watches } else { 0.0 };
         let queued_events = members * (cost.timers + in_flight) + fault_changes;
-        let seconds = if simulation.by_second { scenario.duration.seconds() } else { 0.0 };
-        let detector_cost = DetectorCost::of(simulation);
+        let seconds = if counts_by_second { scenario.duration.seconds() } else { 0.0 };
+        let detector_cost = DetectorCost::of(scenario);
         let memory_bytes = nodes * (footprint.node - Scorer::BYTES_PER_NODE) as f64
             + members * footprint.periodic_timer as f64
             + members * cost.bytes
@@ -95,7 +99,7 @@ impl RunCost {
             + seconds * (kinds * BYTES_PER_COUNT + size_of::<Vec<u64>>() as f64)
             + FIXED_BYTES
             + detector_cost.memory_bytes;
-        RunCost {
+        let total = RunCost {
             messages: heartbeat_messages * copies.sent,
             events: heartbeats * (cost.events + handshake_events + cost.messages * (copies.arriving - 1.0))
                 + detector_cost.deadline_checks
@@ -109,12 +113,8 @@ impl RunCost {
             kept_bytes: fault_changes * size_of::<CrashRecord>() as f64
                 + size_of::<RunRecord>() as f64
                 + COUNTS_BY_KIND * kinds * BYTES_PER_COUNT,
-        }
-    }
-
-    /// The cost of a simulation and, of that, the cost of its detector.
-    pub(super) fn with_detector_cost(simulation: &ScenarioRunner<'_>) -> (RunCost, DetectorCost) {
-        (RunCost::of(simulation), DetectorCost::of(simulation))
+        };
+        (total, detector_cost)
     }
 
     /// The cost of simulations that share their traffic.

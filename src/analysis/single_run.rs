@@ -4,10 +4,9 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::control::RunControl;
 use crate::engine::event_log::EventFilter;
 use crate::engine::monitoring::{MonitoringPolicy, VerdictPolicy};
-use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::{FaultEvent, Topology};
 use crate::engine::rng::RandomStreams;
-use crate::engine::simulation::{EngineOutput, Footprint, Run, footprint, simulate};
+use crate::engine::simulation::{EngineOutput, Footprint, RunSetup, footprint, simulate};
 use crate::model::detectors::AnyDetector;
 use crate::model::faults::{apply_monitor_lease, plan_all};
 use crate::model::logs::ReplayKind;
@@ -15,75 +14,19 @@ use crate::model::metrics::{PossibleEvents, RunRecord};
 use crate::model::scenario::Scenario;
 use crate::model::topologies::TopologyVisitor;
 
-/// A scenario, ready to be simulated any number of times.
-#[derive(Clone, Copy)]
-pub struct ScenarioRunner<'a> {
-    /// The scenario.
-    pub scenario: &'a Scenario,
-    /// Whether to count messages for each second.
-    pub by_second: bool,
+/// Simulates one run, and returns what is kept of it; `None` if it was stopped.
+pub fn run_alone(scenario: &Scenario, run: u32, control: &RunControl) -> Option<RunRecord> {
+    run_together(&[scenario], None, false, run, control)?.pop()
 }
 
-impl ScenarioRunner<'_> {
-    /// Simulates one run; `None` if it was stopped.
-    pub fn run(&self, run: u32, control: &RunControl) -> Option<RunRecord> {
-        run_together(&[self.scenario], None, self.by_second, run, control)?.pop()
-    }
-
-    /// Simulates one run and logs the events that `event_filter` selects.
-    pub fn simulate(
-        &self,
-        run: u32,
-        event_filter: Option<EventFilter>,
-        control: &RunControl,
-    ) -> Option<EngineOutput> {
-        let detectors = [monitoring_policy(self.scenario, self.scenario.detector.kind.detector())];
-        self.simulate_with(&detectors, self.scenario.clients.is_some(), run, event_filter, control)?.pop()
-    }
-
-    /// Simulates a run, and returns the result of each detector.
-    fn simulate_with(
-        &self,
-        detectors: &[MonitoringPolicy<AnyDetector<'_>>],
-        keeps_history: bool,
-        run: u32,
-        event_filter: Option<EventFilter>,
-        control: &RunControl,
-    ) -> Option<Vec<EngineOutput>> {
-        if control.must_stop() {
-            return None;
-        }
-        let scenario = self.scenario;
-        let cluster = scenario.cluster();
-        let random_streams = RandomStreams::new(scenario.seed, u64::from(run));
-        let end = Time::ZERO + scenario.duration;
-        let faults = with_monitor_lease(plan_all(&scenario.faults, &cluster, end, random_streams), scenario);
-        let setup = Run {
-            cluster,
-            network: &scenario.network.to_network(),
-            faults: &faults,
-            random_streams,
-            count_from: Time::ZERO + scenario.warmup,
-            end,
-            counts_by_second: self.by_second,
-            event_filter,
-            keeps_history,
-            restart: scenario.restart_policy(),
-        };
-        scenario.topology.visit(Simulate { run: &setup, detectors, control })
-    }
-
-    /// The number of observers whose opinion of a member counts; `None` if these are its current observers.
-    pub(crate) fn observers(&self) -> Option<f64> {
-        let cluster = self.scenario.cluster();
-        let observers = self.scenario.topology_properties().counted_observers(cluster, NodeId(0))?;
-        Some(observers.iter().map(|range| range.len() as f64).sum())
-    }
-
-    /// The memory that one node, pair, event and so on needs.
-    pub(crate) fn footprint(&self) -> Footprint {
-        self.scenario.topology.visit(MeasureFootprint(self.scenario.detector.kind.detector()))
-    }
+/// Simulates one run, and returns all that the engine knows of it, with the events that `event_filter` selects.
+pub fn run_in_detail(
+    scenario: &Scenario,
+    run: u32,
+    event_filter: Option<EventFilter>,
+    control: &RunControl,
+) -> Option<EngineOutput> {
+    simulate_scenarios(&[scenario], None, false, event_filter, run, control)?.pop()
 }
 
 /// The maximum number of scenarios for [`run_together`]. More would save little time and need more memory, because all
@@ -100,13 +43,7 @@ pub fn run_together(
     run: u32,
     control: &RunControl,
 ) -> Option<Vec<RunRecord>> {
-    let runner = ScenarioRunner { scenario: scenarios.first()?, by_second };
-    let detectors: Vec<_> = scenarios
-        .iter()
-        .map(|scenario| monitoring_policy(scenario, detector.unwrap_or(scenario.detector.kind.detector())))
-        .collect();
-    let has_clients = scenarios.iter().any(|scenario| scenario.clients.is_some());
-    let results = runner.simulate_with(&detectors, has_clients, run, None, control)?;
+    let results = simulate_scenarios(scenarios, detector, by_second, None, run, control)?;
     let records = scenarios.iter().zip(results);
     Some(records.map(|(scenario, result)| to_record(scenario, run, result)).collect())
 }
@@ -114,19 +51,64 @@ pub fn run_together(
 /// The same for a run with its own faults and its own duration.
 pub(super) fn run_planned(
     scenarios: &[&Scenario],
-    run: &Run<'_>,
+    setup: &RunSetup<'_>,
     control: &RunControl,
 ) -> Option<Vec<RunRecord>> {
+    let results = start_engine(scenarios, None, setup, control)?;
+    let record = |result| {
+        let counted_time = setup.end - setup.count_from;
+        RunRecord::new(0, result, counted_time, setup.cluster.nodes(), PossibleEvents::default())
+    };
+    Some(results.into_iter().map(record).collect())
+}
+
+/// Plans the faults of a run and simulates it. The first scenario determines the traffic.
+pub fn simulate_scenarios(
+    scenarios: &[&Scenario],
+    detector: Option<AnyDetector<'_>>,
+    counts_by_second: bool,
+    event_filter: Option<EventFilter>,
+    run: u32,
+    control: &RunControl,
+) -> Option<Vec<EngineOutput>> {
+    let scenario = scenarios.first()?;
+    let cluster = scenario.cluster();
+    let random_streams = RandomStreams::new(scenario.seed, u64::from(run));
+    let end = Time::ZERO + scenario.duration;
+    let faults = with_monitor_lease(plan_all(&scenario.faults, &cluster, end, random_streams), scenario);
+    let setup = RunSetup {
+        cluster,
+        network: &scenario.network.to_network(),
+        faults: &faults,
+        random_streams,
+        count_from: Time::ZERO + scenario.warmup,
+        end,
+        counts_by_second,
+        event_filter,
+        keeps_history: scenarios.iter().any(|scenario| scenario.clients.is_some()),
+        restart: scenario.restart_policy(),
+    };
+    start_engine(scenarios, detector, &setup, control)
+}
+
+/// Simulates a run with the detector of each scenario, or with `detector` in their place.
+fn start_engine(
+    scenarios: &[&Scenario],
+    detector: Option<AnyDetector<'_>>,
+    setup: &RunSetup<'_>,
+    control: &RunControl,
+) -> Option<Vec<EngineOutput>> {
     let topology = &scenarios.first().filter(|_| !control.must_stop())?.topology;
     let detectors: Vec<_> = scenarios
         .iter()
-        .map(|scenario| monitoring_policy(scenario, scenario.detector.kind.detector()))
+        .map(|scenario| monitoring_policy(scenario, detector.unwrap_or(scenario.detector.kind.detector())))
         .collect();
-    let results = topology.visit(Simulate { run, detectors: &detectors, control })?;
-    let record = |result| {
-        RunRecord::new(0, result, run.end - run.count_from, run.cluster.nodes(), PossibleEvents::default())
-    };
-    Some(results.into_iter().map(record).collect())
+    topology.visit(EngineVisitor { setup, detectors: &detectors, control })
+}
+
+/// The memory that one node, pair, event and so on needs.
+pub(super) fn footprint_of(scenario: &Scenario) -> Footprint {
+    scenario.topology.visit(FootprintVisitor(scenario.detector.kind.detector()))
 }
 
 /// Lets monitors lose their role in long faults, if the topology says so.
@@ -176,24 +158,24 @@ fn monitoring_policy<'a>(
 }
 
 /// Calls [`simulate`] with the type of the topology.
-struct Simulate<'a> {
-    run: &'a Run<'a>,
+struct EngineVisitor<'a> {
+    setup: &'a RunSetup<'a>,
     detectors: &'a [MonitoringPolicy<AnyDetector<'a>>],
     control: &'a RunControl,
 }
 
-impl TopologyVisitor for Simulate<'_> {
+impl TopologyVisitor for EngineVisitor<'_> {
     type Output = Option<Vec<EngineOutput>>;
 
     fn visit<T: Topology>(self, topology: &T) -> Self::Output {
-        simulate(topology, self.run, self.detectors, self.control)
+        simulate(topology, self.setup, self.detectors, self.control)
     }
 }
 
 /// Calls [`footprint`] with the type of the topology.
-struct MeasureFootprint<'a>(AnyDetector<'a>);
+struct FootprintVisitor<'a>(AnyDetector<'a>);
 
-impl TopologyVisitor for MeasureFootprint<'_> {
+impl TopologyVisitor for FootprintVisitor<'_> {
     type Output = Footprint;
 
     fn visit<T: Topology>(self, _topology: &T) -> Footprint {

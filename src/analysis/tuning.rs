@@ -9,7 +9,7 @@ mod goals;
 mod search;
 mod settings;
 
-pub(crate) use assessment::{Candidate, Precision, Risks, Simulator};
+pub(crate) use assessment::{Candidate, Evaluator, Precision, Risks};
 pub use goals::{DetectionGoal, FalsePositivesGoal, MessagesGoal};
 pub(crate) use goals::{GoalKind, Goals};
 pub(crate) use search::{Advice, Tuning, tune};

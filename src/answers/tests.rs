@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::*;
-use crate::analysis::single_run::ScenarioRunner;
+use crate::analysis::single_run::run_alone;
 use crate::answers::formats::chart::Drawing;
 use crate::answers::formats::{Block, Report};
 use crate::base::config::{Assignment, Document};
@@ -27,8 +27,7 @@ fn document(text: &str, changes: &[&str]) -> Document {
 
 fn simulate(document: &Document) -> (Scenario, Vec<RunRecord>) {
     let scenario = Scenario::read(document, Path::new("")).unwrap_or_else(|error| panic!("{error}"));
-    let runner = ScenarioRunner { scenario: &scenario, by_second: false };
-    let run = |number| runner.run(number, &RunControl::default()).expect("the run is not stopped");
+    let run = |number| run_alone(&scenario, number, &RunControl::default()).expect("the run is not stopped");
     let records = (0..scenario.replications).map(run).collect();
     (scenario, records)
 }

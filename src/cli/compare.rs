@@ -48,8 +48,8 @@ pub(super) fn compare(arguments: &CompareArguments) -> Result<Status, Error> {
     }
     let job = Job::prepare(Request::Compare { scenarios, sources: sources.clone() })?;
     let folders = sources.iter().map(PathBuf::from).filter(|path| ResultsFolder::contains_results(path));
-    arguments.options.execute_with(&job, folders.collect(), &mut |execution| {
-        stored.iter_mut().try_for_each(|(cell, results)| results.copy_runs(*cell, &mut execution.journal))
+    arguments.options.execute_with(&job, folders.collect(), &mut |workspace| {
+        stored.iter_mut().try_for_each(|(cell, results)| results.copy_runs(*cell, &mut workspace.journal))
     })
 }
 

@@ -17,7 +17,7 @@ use crate::base::error::Error;
 use crate::base::files::{OutputFile, shown};
 use crate::base::units::time::Span;
 use crate::cli::storage::Store;
-use crate::commands::{Budget, Detail, Execution, Job, Session};
+use crate::commands::{Budget, Detail, Job, Session, Workspace};
 
 /// Each HTML report contains this text.
 pub(super) const REPORT_SIGNATURE: &str = "<meta name=\"generator\" content=\"hbsim\">";
@@ -80,24 +80,24 @@ impl ExperimentOptions {
         &self,
         job: &Job,
         mut inputs: Vec<PathBuf>,
-        add_runs: &mut dyn FnMut(&mut Execution) -> Result<(), Error>,
+        add_runs: &mut dyn FnMut(&mut Workspace) -> Result<(), Error>,
     ) -> Result<Status, Error> {
         print_warnings(&job.warnings(), self.output.quiet);
         inputs.extend(job.experiment.request.scenarios().iter().flat_map(paths_of));
         // Ctrl-C is handled before any file is created, so that an interruption leaves nothing behind.
-        let (report, page, mut execution) =
+        let (report, page, mut workspace) =
             with_progress(self.resources.session(), self.output.quiet, |session| {
-                let (store, mut execution) = (self.store(job), self.execution(session));
+                let (store, mut workspace) = (self.store(job), self.workspace(session));
                 let page = self.output.create_page()?;
-                store.iter().try_for_each(|store| store.open(&mut execution, &inputs))?;
-                add_runs(&mut execution)?;
-                let report = job.execute(&mut execution)?;
-                store.iter().try_for_each(|store| store.finish(&mut execution))?;
-                Ok::<_, Error>((report, page, execution))
+                store.iter().try_for_each(|store| store.open(&mut workspace, &inputs))?;
+                add_runs(&mut workspace)?;
+                let report = job.execute(&mut workspace)?;
+                store.iter().try_for_each(|store| store.finish(&mut workspace))?;
+                Ok::<_, Error>((report, page, workspace))
             })?;
         // The result is printed even if the page could not be written.
         let written = page.map_or(Ok(()), |page| page.write(&report.to_html()));
-        let printed = self.output.print(job, &report, &mut execution);
+        let printed = self.output.print(job, &report, &mut workspace);
         written?;
         printed
     }
@@ -105,9 +105,9 @@ impl ExperimentOptions {
     /// Only simulates one shard of a sweep, and stores its runs.
     pub(super) fn simulate_shard(&self, job: &Job, shard: Shard) -> Result<Status, Error> {
         with_progress(self.resources.session(), self.output.quiet, |session| {
-            let mut execution = self.execution(session);
-            self.store(job).expect("--shard requires --out").open_part(&mut execution, shard)?;
-            job.as_sweep()?.simulate(shard, &mut execution)?;
+            let mut workspace = self.workspace(session);
+            self.store(job).expect("--shard requires --out").open_part(&mut workspace, shard)?;
+            job.as_sweep()?.simulate(shard, &mut workspace)?;
             Ok(Status::Success)
         })
     }
@@ -129,18 +129,18 @@ impl ExperimentOptions {
         })
     }
 
-    fn execution(&self, session: &Session) -> Execution {
+    fn workspace(&self, session: &Session) -> Workspace {
         let budget = self.budget.map(|length| {
             let deadline = Instant::now() + Duration::from_nanos(length.nanos());
             Budget { length, is_over: Arc::new(move || deadline <= Instant::now()) }
         });
-        let execution = Execution::new(session);
-        Execution {
-            control: execution.control.with_fast_path(!self.no_fast_path),
+        let workspace = Workspace::new(session);
+        Workspace {
+            control: workspace.control.with_fast_path(!self.no_fast_path),
             budget,
             detail: self.output.detail(),
             csv: DataFormat::Csv { all_columns: self.output.all_columns },
-            ..execution
+            ..workspace
         }
     }
 }
@@ -172,12 +172,12 @@ impl OutputOptions {
         Ok(Some(OutputFile::create(path, REPORT_SIGNATURE, REPORT_HELP)?))
     }
 
-    fn print(&self, job: &Job, report: &Report, execution: &mut Execution) -> Result<Status, Error> {
+    fn print(&self, job: &Job, report: &Report, workspace: &mut Workspace) -> Result<Status, Error> {
         match self.format {
             OutputFormat::Table if self.all => _ = print(report.to_text(true))?,
             OutputFormat::Table => _ = print(report)?,
-            OutputFormat::Json => job.write_data(report, execution, DataFormat::Json, stdout())?,
-            OutputFormat::Csv => job.write_data(report, execution, execution.csv, stdout())?,
+            OutputFormat::Json => job.write_data(report, workspace, DataFormat::Json, stdout())?,
+            OutputFormat::Csv => job.write_data(report, workspace, workspace.csv, stdout())?,
         }
         for remark in &report.remarks {
             let is_repeated = remark.is_in_text && self.format == OutputFormat::Table;

@@ -30,7 +30,7 @@ pub(super) fn merge(arguments: &MergeArguments) -> Result<Status, Error> {
             print_to_stderr(note);
         }
     };
-    options.execute_with(&job, vec![arguments.parts.clone()], &mut |execution| {
-        parts.copy_runs(&job, execution, notify)
+    options.execute_with(&job, vec![arguments.parts.clone()], &mut |workspace| {
+        parts.copy_runs(&job, workspace, notify)
     })
 }

@@ -3,7 +3,7 @@
 mod reconstruction;
 
 use super::{ScenarioInput, Session};
-use crate::analysis::single_run::ScenarioRunner;
+use crate::analysis::single_run::run_in_detail;
 use crate::answers::formats::Report;
 use crate::answers::{Clock, Incident, IncidentKind, IncidentReport, Reproduction};
 use crate::base::error::Error;
@@ -57,8 +57,7 @@ fn explain(
     let (kind, clock) =
         (IncidentKind::WrongOpinion(&found.wrong_opinion), Clock(Some(reconstruction.excerpt.start)));
     let incident = Incident { scenario, run, number: 1, kind, outcome: &found.outcome, clock };
-    let runner = ScenarioRunner { scenario, by_second: false };
-    let recorded =
-        runner.simulate(run, Some(incident.event_filter()), control).ok_or_else(Error::interrupted)?;
+    let recorded = run_in_detail(scenario, run, Some(incident.event_filter()), control)
+        .ok_or_else(Error::interrupted)?;
     Ok(incident.explain(&recorded.event_log, &|_, _| false))
 }

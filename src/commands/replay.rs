@@ -2,7 +2,7 @@
 
 use super::command_line::command_line;
 use super::{Request, ScenarioInput, Session};
-use crate::analysis::single_run::ScenarioRunner;
+use crate::analysis::single_run::{run_alone, run_in_detail};
 use crate::answers::Replay;
 use crate::answers::formats::Report;
 use crate::base::error::Error;
@@ -23,9 +23,10 @@ pub(super) fn replay(
     let window = window.map(|[from, until]| TimeRange { from, until: until.min(duration) });
     // The first simulation finds the nodes and the time to show, the second records their events.
     let control = session.control_single_runs(scenario, 2)?;
-    let runner = ScenarioRunner { scenario, by_second: false };
-    let replay = Replay::new(scenario, runner.run(0, &control).ok_or_else(Error::interrupted)?, window);
-    let output = runner.simulate(0, Some(replay.event_filter()), &control).ok_or_else(Error::interrupted)?;
+    let replay =
+        Replay::new(scenario, run_alone(scenario, 0, &control).ok_or_else(Error::interrupted)?, window);
+    let output =
+        run_in_detail(scenario, 0, Some(replay.event_filter()), &control).ok_or_else(Error::interrupted)?;
     let same_run =
         Request::Run { scenario: ScenarioInput { replications: Some(1), ..input.clone() }, traffic: false };
     Ok(Report {

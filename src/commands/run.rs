@@ -1,10 +1,10 @@
 //! `run`: simulates a scenario.
 
-use super::{Detail, Execution, ScenarioInput};
+use super::{Detail, ScenarioInput, Workspace};
 use crate::analysis::cost::RunCost;
 use crate::analysis::runner::{Plan, Runner};
 use crate::analysis::sampling::{Effort, FaultSampler};
-use crate::analysis::single_run::ScenarioRunner;
+use crate::analysis::single_run::run_in_detail;
 use crate::answers::formats::{Remark, Report};
 use crate::answers::{
     ChartData, RateChange, RunFiles, RunReport, Summary, Timeline, check_expectation, few_runs_remark,
@@ -20,15 +20,15 @@ use crate::model::scenario::{Scenario, cluster_size_setting};
 const MAX_EVENTS_TO_REPEAT: f64 = 2e7;
 const MAX_BYTES_TO_REPEAT: f64 = 2e9;
 
-pub(super) struct RunJob {
+pub(super) struct RunCommand {
     scenario: Scenario,
     assignments: Vec<Assignment>,
     is_changed: bool,
     counts_by_second: bool,
 }
 
-impl RunJob {
-    pub(super) fn prepare(input: &mut ScenarioInput, counts_by_second: bool) -> Result<RunJob, Error> {
+impl RunCommand {
+    pub(super) fn prepare(input: &mut ScenarioInput, counts_by_second: bool) -> Result<RunCommand, Error> {
         let scenario = input.read()?;
         input.files.clone_from(&scenario.files);
         let mut assignments = input.set.clone();
@@ -36,16 +36,16 @@ impl RunJob {
             let (key, value) = cluster_size_setting(&input.document()?, nodes)?;
             assignments.push(Assignment::new(key, value));
         }
-        Ok(RunJob { scenario, assignments, is_changed: input.is_changed(), counts_by_second })
+        Ok(RunCommand { scenario, assignments, is_changed: input.is_changed(), counts_by_second })
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
         self.scenario.warnings()
     }
 
-    pub(super) fn execute(&self, execution: &mut Execution) -> Result<Report, Error> {
+    pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
         let mut chart_data = ChartData::of(&self.scenario);
-        let (records, mut remarks) = self.simulate(execution, &mut chart_data)?;
+        let (records, mut remarks) = self.simulate(workspace, &mut chart_data)?;
         let scenario = &Scenario { replications: records.len() as u32, ..self.scenario.clone() };
         let summary = &Summary::of(scenario, &records);
         let run = RunReport {
@@ -55,11 +55,11 @@ impl RunJob {
             summary,
             records: &records,
             chart_data: &chart_data,
-            rate_changes: &rate_changes(scenario, &records, execution)?,
+            rate_changes: &rate_changes(scenario, &records, workspace)?,
         };
-        write_tables(&run, execution)?;
+        write_tables(&run, workspace)?;
         remarks.extend(few_runs_remark(summary.replications));
-        let mut report = Report { data: Summary::table([summary]), remarks, ..describe(&run, execution)? };
+        let mut report = Report { data: Summary::table([summary]), remarks, ..describe(&run, workspace)? };
         for expectation in &scenario.expectations {
             let result = check_expectation(expectation, summary);
             report.missed_goal |= !result.met;
@@ -73,20 +73,20 @@ impl RunJob {
     /// Simulates the runs that are not finished, and writes the details of all.
     fn simulate(
         &self,
-        execution: &mut Execution,
+        workspace: &mut Workspace,
         chart_data: &mut ChartData,
     ) -> Result<(Vec<RunRecord>, Vec<Remark>), Error> {
         let plan = Plan::of_scenarios(vec![self.scenario.clone()], self.counts_by_second);
         let create_files = |folder| RunFiles::create(folder, &self.scenario, self.counts_by_second);
-        let mut files = execution.folder.as_ref().map(create_files).transpose()?;
-        execution.simulate(Runner::new(&plan), &mut [&mut files, chart_data])?;
+        let mut files = workspace.folder.as_ref().map(create_files).transpose()?;
+        workspace.simulate(Runner::new(&plan), &mut [&mut files, chart_data])?;
         let left_out = files.as_ref().map_or(0, |files| files.wrong_opinions_left_out);
         files.map_or(Ok(()), RunFiles::finish)?;
-        execution.add_to_manifest("wrong_opinions_left_out", left_out as i64);
+        workspace.add_to_manifest("wrong_opinions_left_out", left_out as i64);
 
-        let records = execution.result(&plan, 0, None)?.records;
+        let records = workspace.result(&plan, 0, None)?.records;
         let planned = self.scenario.replications.into();
-        let mut remarks = Vec::from_iter(execution.count_finished(records.len() as u64, planned, "runs")?);
+        let mut remarks = Vec::from_iter(workspace.count_finished(records.len() as u64, planned, "runs")?);
         if left_out > 0 {
             let why = match self.scenario.topology_properties().follows_sample {
                 true => "; it only lists those about followed nodes",
@@ -104,17 +104,17 @@ impl RunJob {
 fn rate_changes(
     scenario: &Scenario,
     records: &[RunRecord],
-    execution: &Execution,
+    workspace: &Workspace,
 ) -> Result<Vec<RateChange>, Error> {
-    if execution.detail == Detail::Data || execution.is_partial || scenario.changed_parameters().is_empty() {
+    if workspace.detail == Detail::Data || workspace.is_partial || scenario.changed_parameters().is_empty() {
         return Ok(Vec::new());
     }
     let (Ok(defaults), Some(own)) = (scenario.with_default_parameters(), &scenario.conditions) else {
         return Ok(Vec::new());
     };
     let sample = |scenario: &Scenario| {
-        let rate = FaultSampler::new(scenario, Effort::ROUGH, &execution.control).rate();
-        execution.check_interrupted().and(rate)
+        let rate = FaultSampler::new(scenario, Effort::ROUGH, &workspace.control).rate();
+        workspace.check_interrupted().and(rate)
     };
     if let Some(changed) = records[0].long_term.as_deref() {
         return Ok(vec![RateChange {
@@ -130,27 +130,27 @@ fn rate_changes(
     ["zone", "busy"].into_iter().map(change_in).collect()
 }
 
-fn write_tables(run: &RunReport<'_>, execution: &mut Execution) -> Result<(), Error> {
+fn write_tables(run: &RunReport<'_>, workspace: &mut Workspace) -> Result<(), Error> {
     let RunReport { scenario, summary, records, .. } = *run;
-    let Some(folder) = &execution.folder else { return Ok(()) };
-    Summary::table([summary]).write(execution.csv, folder.file("summary.csv")?)?;
-    write_runs_csv(scenario, records, execution.csv, folder.file("runs.csv")?)?;
+    let Some(folder) = &workspace.folder else { return Ok(()) };
+    Summary::table([summary]).write(workspace.csv, folder.file("summary.csv")?)?;
+    write_runs_csv(scenario, records, workspace.csv, folder.file("runs.csv")?)?;
     write_scenario(folder, "scenario.toml", &scenario.to_resolved_toml()?, &scenario.files)?;
-    execution.add_to_manifest("seed", summary.seed as i64);
-    execution.add_to_manifest("replications", summary.replications);
-    execution.add_to_manifest("digest", summary.digest());
+    workspace.add_to_manifest("seed", summary.seed as i64);
+    workspace.add_to_manifest("replications", summary.replications);
+    workspace.add_to_manifest("digest", summary.digest());
     Ok(())
 }
 
 /// The texts and charts, as far as they are needed.
-fn describe(run: &RunReport<'_>, execution: &Execution) -> Result<Report, Error> {
-    if execution.detail == Detail::Data {
+fn describe(run: &RunReport<'_>, workspace: &Workspace) -> Result<Report, Error> {
+    if workspace.detail == Detail::Data {
         return Ok(Report::default());
     }
-    let with_details = execution.detail >= Detail::Sections;
+    let with_details = workspace.detail >= Detail::Sections;
     let is_shown = with_details || run.needs_timeline();
-    let timeline = is_shown.then(|| timeline(run.scenario, run.records, &execution.control)).flatten();
-    execution.check_interrupted()?;
+    let timeline = is_shown.then(|| timeline(run.scenario, run.records, &workspace.control)).flatten();
+    workspace.check_interrupted()?;
     Ok(run.report(timeline.as_ref(), with_details))
 }
 
@@ -161,8 +161,7 @@ pub(crate) fn timeline<'a>(
     records: &[RunRecord],
     control: &RunControl,
 ) -> Option<Timeline<'a>> {
-    let runner = ScenarioRunner { scenario, by_second: false };
-    let RunCost { events, memory_bytes, .. } = RunCost::of(&runner);
+    let RunCost { events, memory_bytes, .. } = RunCost::of(scenario);
     if events > MAX_EVENTS_TO_REPEAT || memory_bytes > MAX_BYTES_TO_REPEAT {
         return None;
     }
@@ -170,6 +169,6 @@ pub(crate) fn timeline<'a>(
         |run: &&RunRecord| (run.outcome.wrong_opinions_total() == 0, run.outcome.crashes.is_empty());
     let run = records.iter().min_by_key(dullness).map_or(0, |run| run.number);
     let (nodes, filter) =
-        Timeline::choose_nodes(scenario, run, &runner.simulate(run, None, control)?.outcome);
-    Some(Timeline::new(scenario, run, nodes, &runner.simulate(run, Some(filter), control)?.event_log))
+        Timeline::choose_nodes(scenario, run, &run_in_detail(scenario, run, None, control)?.outcome);
+    Some(Timeline::new(scenario, run, nodes, &run_in_detail(scenario, run, Some(filter), control)?.event_log))
 }

@@ -1,6 +1,6 @@
 //! Simulates a scenario for Rust code that wants numbers instead of a report.
 
-use super::{Execution, ScenarioInput, Session};
+use super::{ScenarioInput, Session, Workspace};
 use crate::analysis::runner::{Plan, Runner};
 use crate::answers::Summary;
 use crate::base::error::Error;
@@ -56,8 +56,8 @@ pub(super) fn simulate_all(
     detector: Option<AnyDetector<'_>>,
     session: &Session,
 ) -> Result<Vec<RunRecord>, Error> {
-    let (plan, mut execution) = (Plan::of_scenarios(vec![scenario.clone()], false), Execution::new(session));
-    execution
+    let (plan, mut workspace) = (Plan::of_scenarios(vec![scenario.clone()], false), Workspace::new(session));
+    workspace
         .simulate(Runner { detector, samples_faults: detector.is_none(), ..Runner::new(&plan) }, &mut [])?;
-    Ok(execution.result(&plan, 0, None)?.records)
+    Ok(workspace.result(&plan, 0, None)?.records)
 }

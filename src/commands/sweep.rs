@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::check::{CostEstimate, cost_of_cells};
-use super::{Detail, Execution, ScenarioInput, Session};
+use super::{Detail, ScenarioInput, Session, Workspace};
 use crate::analysis::runner::{Journal, Plan, PrecisionGoal, Runner, Shard};
 use crate::answers::formats::{DataTable, DataWriter, Remark, Report};
 use crate::answers::{
@@ -15,7 +15,7 @@ use crate::base::units::numbers::counted;
 use crate::engine::outcome::digest::Digest;
 use crate::model::sweep::Sweep;
 
-pub(crate) struct SweepJob {
+pub(crate) struct SweepCommand {
     plan: Plan,
     precision: Option<PrecisionGoal>,
     /// The text of the file, and whether the request changes it.
@@ -34,19 +34,19 @@ struct SweepTotals {
     imprecise_cells: u32,
 }
 
-impl SweepJob {
+impl SweepCommand {
     pub(super) fn prepare(
         input: &mut ScenarioInput,
         axes: &[Assignment],
         filters: &[String],
         precision: Option<PrecisionGoal>,
-    ) -> Result<SweepJob, Error> {
+    ) -> Result<SweepCommand, Error> {
         let mut document = input.document()?;
         let sweep = Sweep::extract(&mut document, axes, filters)?;
         let plan = Plan::of_sweep(document, input.input_files(), sweep)?;
         input.files = plan.files().to_vec();
         let is_changed = input.is_changed() || !axes.is_empty() || !filters.is_empty();
-        Ok(SweepJob { plan, precision, text: input.text.clone(), is_changed })
+        Ok(SweepCommand { plan, precision, text: input.text.clone(), is_changed })
     }
 
     fn runner(&self, shard: Shard) -> Runner<'_> {
@@ -76,8 +76,8 @@ impl SweepJob {
     }
 
     /// Only simulates the runs of one shard.
-    pub(crate) fn simulate(&self, shard: Shard, execution: &mut Execution) -> Result<(), Error> {
-        execution.simulate(self.runner(shard), &mut [])
+    pub(crate) fn simulate(&self, shard: Shard, workspace: &mut Workspace) -> Result<(), Error> {
+        workspace.simulate(self.runner(shard), &mut [])
     }
 
     /// The shards, out of `count`, whose runs are not all in the journal.
@@ -94,29 +94,29 @@ impl SweepJob {
         Ok(shards)
     }
 
-    pub(super) fn execute(&self, execution: &mut Execution, command: &str) -> Result<Report, Error> {
-        self.simulate(Shard::ALL, execution)?;
-        let (report, totals) = self.report(execution)?;
-        let Some(folder) = &execution.folder else { return Ok(report) };
+    pub(super) fn execute(&self, workspace: &mut Workspace, command: &str) -> Result<Report, Error> {
+        self.simulate(Shard::ALL, workspace)?;
+        let (report, totals) = self.report(workspace)?;
+        let Some(folder) = &workspace.folder else { return Ok(report) };
         // The stored file is unchanged, so the command line with all changes is added as a comment.
         let text = format!("# {}\n{}", command.replace(char::is_control, " "), self.text);
         write_scenario(folder, "scenario.toml", &text, self.plan.files())?;
-        let writer = report.data.writer(execution.csv, folder.file("summary.csv")?)?;
-        self.write_rows(execution, writer)?;
-        execution.add_to_manifest("cells", self.plan.cells());
-        execution.add_to_manifest("groups", self.plan.groups());
-        execution.add_to_manifest("runs", totals.runs as i64);
-        execution.add_to_manifest("digest", totals.digest.to_string());
+        let writer = report.data.writer(workspace.csv, folder.file("summary.csv")?)?;
+        self.write_rows(workspace, writer)?;
+        workspace.add_to_manifest("cells", self.plan.cells());
+        workspace.add_to_manifest("groups", self.plan.groups());
+        workspace.add_to_manifest("runs", totals.runs as i64);
+        workspace.add_to_manifest("digest", totals.digest.to_string());
         Ok(report)
     }
 
-    fn report(&self, execution: &mut Execution) -> Result<(Report, SweepTotals), Error> {
+    fn report(&self, workspace: &mut Workspace) -> Result<(Report, SweepTotals), Error> {
         let (plan, columns) = (&self.plan, self.columns());
         let (mut report, mut csv) = (SweepReport::new(plan.cells()), CsvColumns::new(columns.names()));
         plan.columns().iter().for_each(|key| csv.include(key));
         let (mut rows, mut fewest_runs) = (Vec::new(), u32::MAX);
-        let keeps_rows = execution.detail == Detail::Everything;
-        let totals = self.summarise_cells(execution, &mut |row| {
+        let keeps_rows = workspace.detail == Detail::Everything;
+        let totals = self.summarise_cells(workspace, &mut |row| {
             let cells = columns.cells(row);
             csv.inspect(&cells);
             rows.extend(keeps_rows.then_some(cells));
@@ -124,7 +124,7 @@ impl SweepJob {
             report.add(row);
             Ok(())
         })?;
-        let partial = execution.count_finished(totals.runs, totals.planned_runs, "runs")?;
+        let partial = workspace.count_finished(totals.runs, totals.planned_runs, "runs")?;
 
         let scenario = plan.scenario(0)?;
         let mut report = report.finish(&scenario, self.is_changed, plan.axes());
@@ -140,11 +140,11 @@ impl SweepJob {
     /// Writes a row for each cell. The cells are summarised again, because all rows may not fit into memory.
     pub(super) fn write_rows(
         &self,
-        execution: &mut Execution,
+        workspace: &mut Workspace,
         mut writer: DataWriter<'_>,
     ) -> Result<(), Error> {
         let columns = self.columns();
-        self.summarise_cells(execution, &mut |row| Ok(writer.add(&columns.cells(row))?))?;
+        self.summarise_cells(workspace, &mut |row| Ok(writer.add(&columns.cells(row))?))?;
         Ok(writer.finish()?)
     }
 
@@ -155,14 +155,14 @@ impl SweepJob {
     /// Summarises the runs of each cell, in order.
     fn summarise_cells(
         &self,
-        execution: &mut Execution,
+        workspace: &mut Workspace,
         handle_row: &mut dyn FnMut(&CellRow) -> Result<(), Error>,
     ) -> Result<SweepTotals, Error> {
         let (plan, mut totals) = (&self.plan, SweepTotals::default());
         // The largest number of runs of a cell is the number of simulations of its group.
         let mut simulations = vec![0; plan.groups() as usize];
         for cell in 0..plan.cells() {
-            let result = execution.result(plan, cell, self.precision.as_ref())?;
+            let result = workspace.result(plan, cell, self.precision.as_ref())?;
             totals.planned_runs += u64::from(result.scenario.replications);
             if result.records.is_empty() {
                 continue; // The budget ended before.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::why::check_run;
 use super::{ScenarioInput, Session};
-use crate::analysis::single_run::ScenarioRunner;
+use crate::analysis::single_run::run_in_detail;
 use crate::answers::Trace;
 use crate::base::error::Error;
 use crate::base::units::numbers::exact_seconds;
@@ -45,7 +45,7 @@ pub(crate) fn trace(request: &TraceRequest, session: &Session) -> Result<(String
     let (selects, nodes) = selector(request.nodes.as_ref(), scenario)?;
     let control = session.control_single_runs(scenario, 1)?;
     let filter = EventFilter { from: window.from, until: window.until, max_events, selects };
-    let output = ScenarioRunner { scenario, by_second: false }.simulate(run, Some(filter), &control);
+    let output = run_in_detail(scenario, run, Some(filter), &control);
     let event_log = &output.ok_or_else(Error::interrupted)?.event_log;
     let trace = Trace { scenario, run, window, nodes: nodes.as_deref(), event_log };
     Ok((trace.to_json_lines().map_err(io::Error::other)?, omitted_events_note(&trace)))

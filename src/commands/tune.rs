@@ -1,9 +1,9 @@
 //! `tune`: reviews an interval and a timeout, and recommends others if they miss a goal.
 
-use super::{ConditionsInput, Execution, ScenarioInput};
+use super::{ConditionsInput, ScenarioInput, Workspace};
 use crate::analysis::runner::{Plan, RunId, Runner};
 use crate::analysis::sampling::{Effort, FaultSampler};
-use crate::analysis::tuning::{Goals, Precision, Risks, Settings, Simulator, Tuning, tune};
+use crate::analysis::tuning::{Evaluator, Goals, Precision, Risks, Settings, Tuning, tune};
 use crate::answers::formats::Report;
 use crate::answers::{tuning_report, write_tuning};
 use crate::base::config::Assignment;
@@ -12,7 +12,7 @@ use crate::base::units::time::Span;
 use crate::model::metrics::{RunRecord, Survival};
 use crate::model::scenario::{Scenario, built_in};
 
-pub(super) struct TuneJob {
+pub(super) struct TuneCommand {
     input: ScenarioInput,
     settings: Settings,
     /// The same without the limits of `--set` and `--over`, if there are any.
@@ -20,12 +20,12 @@ pub(super) struct TuneJob {
     goals: Goals,
 }
 
-impl TuneJob {
+impl TuneCommand {
     pub(super) fn prepare(
         input: &mut ScenarioInput,
         goals: Goals,
         over: &[Assignment],
-    ) -> Result<TuneJob, Error> {
+    ) -> Result<TuneCommand, Error> {
         goals.check(!over.is_empty())?;
         let (mut document, files) = (input.document()?, input.input_files());
         let scenario = Scenario::read(&document, files.clone())?;
@@ -40,16 +40,16 @@ impl TuneJob {
         over.iter().try_for_each(|choice| settings.restrict(choice))?;
         input.files = scenario.files;
         let unrestricted = (kept > 0 && over.is_empty()).then_some(all);
-        Ok(TuneJob { input: input.clone(), settings, unrestricted, goals })
+        Ok(TuneCommand { input: input.clone(), settings, unrestricted, goals })
     }
 
-    pub(super) fn execute(&self, execution: &mut Execution) -> Result<Report, Error> {
-        let mut steps = Steps { execution, count: 0 };
+    pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
+        let mut steps = Steps { workspace, count: 0 };
         let mut tuning = tune(&self.settings, self.unrestricted.as_ref(), self.goals, &mut steps)?;
         self.add_other_conditions(&mut tuning, &mut steps)?;
-        execution.check_interrupted()?;
+        workspace.check_interrupted()?;
         let report = tuning_report(&tuning);
-        if let Some(folder) = &execution.folder {
+        if let Some(folder) = &workspace.folder {
             write_tuning(folder, &tuning, &report)?;
         }
         Ok(report)
@@ -81,17 +81,17 @@ impl TuneJob {
 
 /// Simulates for the search. Each step is stored under its number, so that a search can be resumed.
 struct Steps<'a> {
-    execution: &'a mut Execution,
+    workspace: &'a mut Workspace,
     count: u32,
 }
 
-impl Simulator for Steps<'_> {
+impl Evaluator for Steps<'_> {
     fn runs(&mut self, scenario: Scenario) -> Result<Vec<RunRecord>, Error> {
         self.count += 1;
         let plan = Plan::of_step(self.count, scenario);
-        self.execution.simulate(Runner { samples_faults: false, ..Runner::new(&plan) }, &mut [])?;
-        let result = self.execution.result(&plan, 0, None)?;
-        if result.needs_more_runs { Err(self.execution.no_results()) } else { Ok(result.records) }
+        self.workspace.simulate(Runner { samples_faults: false, ..Runner::new(&plan) }, &mut [])?;
+        let result = self.workspace.result(&plan, 0, None)?;
+        if result.needs_more_runs { Err(self.workspace.no_results()) } else { Ok(result.records) }
     }
 
     fn risks(
@@ -108,7 +108,7 @@ impl Simulator for Steps<'_> {
 
     fn survives(&mut self, scenario: &Scenario, length: Span) -> Result<bool, Error> {
         self.count += 1;
-        self.execution.sample(RunId { combination: self.count, run: 0 }, scenario, |control| {
+        self.workspace.sample(RunId { combination: self.count, run: 0 }, scenario, |control| {
             FaultSampler::new(scenario, Effort::FULL, control).survives(length.seconds())
         })
     }
@@ -117,7 +117,7 @@ impl Simulator for Steps<'_> {
 impl Steps<'_> {
     fn sample(&mut self, scenario: &Scenario, effort: Effort, with_survival: bool) -> Result<Risks, Error> {
         self.count += 1;
-        self.execution.sample(RunId { combination: self.count, run: 0 }, scenario, |control| {
+        self.workspace.sample(RunId { combination: self.count, run: 0 }, scenario, |control| {
             let mut sampler = FaultSampler::new(scenario, effort, control);
             let false_positives = sampler.rate()?;
             let survival = if with_survival { sampler.survival()? } else { Survival::default() };

@@ -2,7 +2,7 @@
 
 use super::{ScenarioInput, Session};
 use crate::analysis::cost::RunCost;
-use crate::analysis::single_run::ScenarioRunner;
+use crate::analysis::single_run::run_in_detail;
 use crate::answers::formats::Report;
 use crate::answers::{Clock, Incident, IncidentKind};
 use crate::base::error::Error;
@@ -31,19 +31,18 @@ pub(super) fn why(
     check_run(run, scenario)?;
     // The first simulation finds the incident, the second records the events around it.
     let control = session.control_single_runs(scenario, 2)?;
-    let runner = ScenarioRunner { scenario, by_second: false };
-    let simulate = |filter| runner.simulate(run, filter, &control).ok_or_else(Error::interrupted);
+    let simulate = |filter| run_in_detail(scenario, run, filter, &control).ok_or_else(Error::interrupted);
     let outcome = &simulate(None)?.outcome;
     let (number, kind) = subject.find(outcome, run)?;
     let incident = Incident { scenario, run, number, kind, outcome, clock: Clock(None) };
     let events = simulate(Some(incident.event_filter()))?.event_log;
 
-    let is_expensive = RunCost::of(&runner).events > MAX_EVENTS_TO_TRY;
+    let is_expensive = RunCost::of(scenario).events > MAX_EVENTS_TO_TRY;
     let helps = |setting: &str, is_better: &dyn Fn(&Outcome) -> bool| {
         // Settings that are invalid for this scenario are not suggested.
         let Ok(scenario) = &read_with(input, setting) else { return false };
-        let runner = ScenarioRunner { scenario, by_second: false };
-        is_expensive || runner.simulate(run, None, &control).is_some_and(|other| is_better(&other.outcome))
+        is_expensive
+            || run_in_detail(scenario, run, None, &control).is_some_and(|other| is_better(&other.outcome))
     };
     let explanation = incident.explain(&events, &helps);
     if control.must_stop() { Err(Error::interrupted()) } else { Ok(explanation.to_report()) }

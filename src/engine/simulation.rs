@@ -55,7 +55,7 @@ use tcp_messages::TcpEvent;
 
 /// Everything that determines a run, except the topology and the detectors. Equal runs have equal results on every
 /// machine.
-pub(crate) struct Run<'a> {
+pub(crate) struct RunSetup<'a> {
     /// The nodes.
     pub cluster: Cluster,
     /// How messages travel.
@@ -122,52 +122,52 @@ impl Reported {
 /// does not react to their opinions. Events are recorded for the first one.
 pub(crate) fn simulate<T: Topology, D: Detector>(
     topology: &T,
-    run: &Run<'_>,
+    setup: &RunSetup<'_>,
     settings: &[MonitoringPolicy<D>],
     control: &RunControl,
 ) -> Option<Vec<EngineOutput>> {
-    let properties = topology.properties(run.cluster);
+    let properties = topology.properties(setup.cluster);
     let followed = Rc::new(match properties.follows_sample {
-        true => FollowedMembers::sample(run.cluster.members, run.faults, run.end, run.random_streams),
+        true => FollowedMembers::sample(setup.cluster.members, setup.faults, setup.end, setup.random_streams),
         false => FollowedMembers::ALL,
     });
-    let detector = |(id, settings)| failure_detector(run, &properties, &followed, DetectorId(id), settings);
+    let detector = |(id, settings)| failure_detector(setup, &properties, &followed, DetectorId(id), settings);
     let mut detectors: Vec<FailureDetector<D>> = (0..).zip(settings).map(detector).collect();
-    detectors[0].event_log = run.event_filter.clone().map(|filter| Box::new(EventLog::new(filter)));
-    let state = SimulationState::new(topology, properties, run, detectors, !control.no_fast_path);
+    detectors[0].event_log = setup.event_filter.clone().map(|filter| Box::new(EventLog::new(filter)));
+    let state = SimulationState::new(topology, properties, setup, detectors, !control.no_fast_path);
     let mut simulation = EventLoop::start(state);
     simulation.run(control).map(|()| simulation.finish())
 }
 
 fn failure_detector<D: Detector>(
-    run: &Run<'_>,
+    setup: &RunSetup<'_>,
     properties: &Properties,
     followed: &Rc<FollowedMembers>,
     id: DetectorId,
     settings: &MonitoringPolicy<D>,
 ) -> FailureDetector<D> {
-    let Run { cluster, network, random_streams, count_from, .. } = *run;
+    let RunSetup { cluster, network, random_streams, count_from, .. } = *setup;
     let mut scorer = Scorer::new(cluster, properties, count_from);
     scorer.followed = Rc::clone(followed);
-    scorer.history = run.keeps_history.then(History::default);
-    if run.restart.is_some() {
+    scorer.history = setup.keeps_history.then(History::default);
+    if setup.restart.is_some() {
         scorer.count_restarts();
     }
     let channels = (network.channel_count(), network.required_channels);
     let mut detector = FailureDetector::new(settings, cluster, properties, channels, random_streams, scorer);
     detector.id = id;
-    detector.max_heartbeats = max_heartbeats(run, properties);
+    detector.max_heartbeats = max_heartbeats(setup, properties);
     detector
 }
 
 /// The most heartbeats of one member in a run, if that is known.
-fn max_heartbeats(run: &Run<'_>, properties: &Properties) -> Option<u64> {
+fn max_heartbeats(setup: &RunSetup<'_>, properties: &Properties) -> Option<u64> {
     let is_drift = |event: &FaultEvent| {
         matches!(event, FaultEvent::Begin { effect: FaultEffect::ClockDrift { .. }, .. })
     };
     let interval =
-        properties.shortest_interval.filter(|_| !run.faults.iter().any(|(_, event)| is_drift(event)))?;
-    Some(run.end.since_start().nanos().checked_div(interval.nanos())? + 3)
+        properties.shortest_interval.filter(|_| !setup.faults.iter().any(|(_, event)| is_drift(event)))?;
+    Some(setup.end.since_start().nanos().checked_div(interval.nanos())? + 3)
 }
 
 /// The memory that a run needs for each node, pair and so on.
@@ -264,8 +264,8 @@ struct EventLoop<'a, T: Topology, D: Detector> {
 
 impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     fn start(mut state: SimulationState<'a, T, D>) -> Self {
-        let SimulationState { topology, run, .. } = state;
-        let nodes = (0..run.cluster.nodes())
+        let SimulationState { topology, setup, .. } = state;
+        let nodes = (0..setup.cluster.nodes())
             .map(|node_index| state.start_node(topology, NodeIndex(node_index)))
             .collect();
         state.periodic_timers.start();
@@ -275,7 +275,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     /// Handles all events. Returns `None` if the run was stopped.
     fn run(&mut self, control: &RunControl) -> Option<()> {
         let mut reported = Reported::default();
-        let mut fault_events = self.state.run.faults.iter();
+        let mut fault_events = self.state.setup.faults.iter();
         let mut next_fault = fault_events.next();
         loop {
             let fault_time = next_fault.map_or(Time::NEVER, |(time, _)| *time);
@@ -294,7 +294,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 }
                 self.report_progress(&mut reported, control)?;
             }
-            if next_time > self.state.run.end {
+            if next_time > self.state.setup.end {
                 reported.update(self.state.events, 1.0, control);
                 return Some(());
             } else if let Some((_, fault_event)) = next_fault.filter(|_| fault_time <= timer_time) {
@@ -429,7 +429,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             self.topology.on_verdict(&mut self.nodes[node_index.as_usize()], &mut context, subject, opinion);
         }
         self.state.detectors[detector].notifications.clear();
-        if let Some(policy) = &self.state.run.restart {
+        if let Some(policy) = &self.state.setup.restart {
             self.schedule_restarts(policy);
         }
     }
@@ -483,7 +483,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     fn process_message(&mut self, channel: u8, in_flight: InFlight<T::Message>) {
         let state = &mut self.state;
         let InFlight { sent: PackedTime(sent), from, to, message } = in_flight;
-        if state.now >= state.run.count_from {
+        if state.now >= state.setup.count_from {
             state.count_load(to, &[state.now], 1);
             state.traffic.delivered[T::message_kind(&message)] += 1;
         }
@@ -551,11 +551,11 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let crashed_nodes = state.detectors[0].scorer.open_crashes();
         let observers_by_node: Vec<Vec<NodeId>> =
             crashed_nodes.into_iter().map(|node| state.observers_of(node)).collect();
-        let SimulationState { detectors, traffic, events, run, .. } = state;
+        let SimulationState { detectors, traffic, events, setup, .. } = state;
         let result = |mut detector: FailureDetector<D>| {
             let history = detector.scorer.history.take();
             let event_log = detector.event_log.map_or_else(RecordedEvents::default, |log| log.finish());
-            let outcome = detector.scorer.finish(run.end, &observers_by_node);
+            let outcome = detector.scorer.finish(setup.end, &observers_by_node);
             let mut digest = outcome.digest;
             traffic.add_to(&mut digest);
             let traffic = traffic.clone();

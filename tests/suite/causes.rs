@@ -16,7 +16,7 @@ mod start_up;
 
 use std::path::Path;
 
-use hbsim::internals::{Cause, Document, RunControl, RunRecord, Scenario, ScenarioRunner, WrongOpinion};
+use hbsim::internals::{Cause, Document, RunControl, RunRecord, Scenario, WrongOpinion, run_alone};
 
 /// A scenario and the wrong opinions in it.
 struct Case {
@@ -59,8 +59,10 @@ fn scenario(text: &str) -> Scenario {
 
 /// All runs of a scenario.
 fn run(scenario: &Scenario) -> Vec<RunRecord> {
-    let (runner, control) = (ScenarioRunner { scenario, by_second: false }, RunControl::default());
-    (0..scenario.replications).map(|number| runner.run(number, &control).expect("nothing stops it")).collect()
+    let control = RunControl::default();
+    (0..scenario.replications)
+        .map(|number| run_alone(scenario, number, &control).expect("nothing stops it"))
+        .collect()
 }
 
 /// A wrong opinion as in [`WrongOpinions::Rows`].

@@ -1,7 +1,7 @@
 //! What clients experience, and what actions do. All answers are derived by hand.
 
 use hbsim::Time;
-use hbsim::internals::{Document, EngineOutput, RunControl, Scenario, ScenarioRunner, Status, built_in};
+use hbsim::internals::{Document, EngineOutput, RunControl, Scenario, Status, built_in, run_in_detail};
 
 use crate::csv_table::CsvTable;
 use crate::golden;
@@ -344,8 +344,7 @@ fn simulate(name: &str, changes: &[&str]) -> (Scenario, EngineOutput) {
     changes.iter().for_each(|change| document.set(change).expect(change));
     let scenario =
         Scenario::read(&document, built_in.input_files()).unwrap_or_else(|error| panic!("{error}"));
-    let runner = ScenarioRunner { scenario: &scenario, by_second: false };
-    let output = runner.simulate(0, None, &RunControl::default()).expect("nothing stops it");
+    let output = run_in_detail(&scenario, 0, None, &RunControl::default()).expect("nothing stops it");
     (scenario, output)
 }
 

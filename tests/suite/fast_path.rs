@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use hbsim::internals::{
-    Document, EngineOutput, FileLoader, Random, RandomPurpose, RandomStreams, RunControl, Scenario,
-    ScenarioRunner, built_in, is_plausible,
+    Document, EngineOutput, FileLoader, Random, RandomPurpose, RandomStreams, RunControl, Scenario, built_in,
+    is_plausible, run_alone, simulate_scenarios,
 };
 
 use crate::shared_traffic::DETECTORS;
@@ -14,7 +14,7 @@ use crate::shared_traffic::DETECTORS;
 fn compare_both_ways(scenario: &Scenario, description: &str) -> EngineOutput {
     let [fast, slow] = [true, false].map(|is_used| {
         let control = RunControl::default().with_fast_path(is_used);
-        ScenarioRunner { scenario, by_second: true }.simulate(0, None, &control).expect("nothing stops it")
+        simulate_scenarios(&[scenario], None, true, None, 0, &control).expect("nothing stops it").remove(0)
     });
     assert_eq!(slow.counted_messages, 0);
     assert_eq!(fast.digest, slow.digest, "{description}");
@@ -164,7 +164,7 @@ fn compare_random_scenarios(numbers: Range<u64>) {
     for (number, topology) in numbers.zip(TOPOLOGIES.iter().cycle()) {
         let (scenario, text) = random_scenario(number, topology);
         let result = compare_both_ways(&scenario, &format!("number {number}\n{text}"));
-        let record = ScenarioRunner { scenario: &scenario, by_second: false }.run(0, &RunControl::default());
+        let record = run_alone(&scenario, 0, &RunControl::default());
         assert!(is_plausible(&record.expect("nothing stops it"), &scenario), "a journal would reject {text}");
         let faults = scenario.faults.iter().map(|fault| fault.kind());
         for feature in faults.chain([topology, scenario.detector.kind.kind()]) {

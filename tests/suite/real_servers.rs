@@ -8,7 +8,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use hbsim::internals::{
-    CrashRecord, Document, NodeId, RunControl, RunRecord, Scenario, ScenarioRunner, built_in, clopper_pearson,
+    CrashRecord, Document, NodeId, RunControl, RunRecord, Scenario, built_in, clopper_pearson, run_alone,
 };
 use hbsim::{Span, Time};
 use serde::Deserialize;
@@ -141,9 +141,10 @@ impl Experiment<'_> {
 
     fn simulate(&self) -> Vec<RunRecord> {
         let scenario = self.scenario(&[]);
-        let (runner, control) =
-            (ScenarioRunner { scenario: &scenario, by_second: false }, RunControl::default());
-        (0..self.preset.runs).map(|run| runner.run(run, &control).expect("nothing stops it")).collect()
+        let control = RunControl::default();
+        (0..self.preset.runs)
+            .map(|run| run_alone(&scenario, run, &control).expect("nothing stops it"))
+            .collect()
     }
 
     fn real(&self, column: fn(&Sample) -> Option<f64>) -> Vec<f64> {

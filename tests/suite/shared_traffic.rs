@@ -8,7 +8,7 @@ use std::fs;
 use std::path::Path;
 
 use hbsim::internals::{
-    Cause, Document, FileLoader, RunControl, RunRecord, Scenario, ScenarioRunner, built_in, run_together,
+    Cause, Document, FileLoader, RunControl, RunRecord, Scenario, built_in, run_alone, run_together,
 };
 
 use crate::program::project;
@@ -175,8 +175,7 @@ impl Totals {
         let shared = run_together(&group, None, false, 1, &RunControl::default()).expect("nothing stops it");
         assert_eq!(shared.len(), scenarios.len());
         for (scenario, shared) in scenarios.iter().zip(&shared) {
-            let runner = ScenarioRunner { scenario, by_second: false };
-            let alone: RunRecord = runner.run(1, &RunControl::default()).expect("nothing stops it");
+            let alone: RunRecord = run_alone(scenario, 1, &RunControl::default()).expect("nothing stops it");
             assert_eq!(shared.digest, alone.digest, "{name}: {:?}", scenario.detector);
             assert_eq!(format!("{shared:?}"), format!("{alone:?}"), "{name}: {:?}", scenario.detector);
             self.runs += 1;

@@ -8,7 +8,7 @@ use std::fs;
 
 use hbsim::Span;
 use hbsim::internals::{
-    CrashRecord, Document, PredictedValue, Prediction, RunControl, Scenario, ScenarioRunner, built_in,
+    CrashRecord, Document, PredictedValue, Prediction, RunControl, Scenario, built_in, run_alone,
 };
 
 use crate::golden;
@@ -158,8 +158,8 @@ fn scenario((name, settings, replications, ..): &Row) -> Scenario {
 
 /// The crashes of each run.
 fn simulate(scenario: &Scenario) -> Vec<Vec<CrashRecord>> {
-    let (runner, control) = (ScenarioRunner { scenario, by_second: false }, RunControl::default());
-    let run = |number| runner.run(number, &control).expect("nothing stops it").outcome.crashes;
+    let control = RunControl::default();
+    let run = |number| run_alone(scenario, number, &control).expect("nothing stops it").outcome.crashes;
     (0..scenario.replications).map(run).collect()
 }
 

@@ -2,10 +2,11 @@
 
 use super::tables::TableCost;
 use super::{MessageCopies, QUEUE_SLACK, cost_of_member, expected_fault_changes};
-use crate::analysis::single_run::ScenarioRunner;
+use crate::analysis::single_run::footprint_of;
 use crate::base::units::time::Time;
 use crate::engine::monitoring::{BYTES_PER_QUEUED_VERDICT, BYTES_PER_VERDICT_QUEUE, CheckSchedule};
 use crate::engine::outcome::Scorer;
+use crate::engine::protocol::cluster::NodeId;
 use crate::model::detectors::SilenceStart;
 use crate::model::faults::FaultConfig;
 use crate::model::scenario::Scenario;
@@ -27,8 +28,7 @@ pub(in crate::analysis) struct DetectorCost {
 
 impl DetectorCost {
     /// Estimates the cost of the detector of a simulation.
-    pub(super) fn of(simulation: &ScenarioRunner<'_>) -> DetectorCost {
-        let scenario = simulation.scenario;
+    pub(super) fn of(scenario: &Scenario) -> DetectorCost {
         let cluster = scenario.cluster();
         let (members, nodes) = (f64::from(cluster.members), f64::from(cluster.nodes()));
         let cost = cost_of_member(scenario);
@@ -40,7 +40,7 @@ impl DetectorCost {
         let checks = members * heartbeats * checks_per_heartbeat(scenario) * cost.watches;
         let deadline_checks = checks + table_cost.wrong_opinions;
         let fault_changes = expected_fault_changes(scenario);
-        let footprint = simulation.footprint();
+        let footprint = footprint_of(scenario);
         let kind = &scenario.detector.kind;
         // Only tables tell a detector how many heartbeats there can be, and only if all clocks are right.
         let has_drift = scenario.faults.iter().any(|fault| matches!(fault, FaultConfig::ClockDrift(_)));
@@ -54,7 +54,9 @@ impl DetectorCost {
         let learned = if kind.implementation().learns() { pairs * heartbeats } else { 0.0 };
         let copies = MessageCopies::of(&scenario.network);
         let pending_checks = if checks > 0.0 { pairs } else { 0.0 };
-        let observers = simulation.observers().unwrap_or(cost.watches);
+        let counted_observers = scenario.topology_properties().counted_observers(cluster, NodeId(0));
+        let observers = counted_observers
+            .map_or(cost.watches, |ranges| ranges.iter().map(|range| range.len() as f64).sum());
         // An observer that is partitioned, or late after a pause, may suspect all nodes.
         let affects_observers = scenario
             .faults

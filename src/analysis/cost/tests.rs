@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::analysis::runner::Plan;
+use crate::analysis::single_run::run_in_detail;
 use crate::base::config::{Document, FileLoader};
 use crate::engine::control::RunControl;
 use crate::engine::simulation::EngineOutput;
@@ -19,7 +20,7 @@ fn scenario_with(loader: impl Into<FileLoader>, name: &str, text: &str, sets: &[
 
 fn simulate(scenario: &Scenario) -> EngineOutput {
     let control = RunControl::default().with_fast_path(false);
-    ScenarioRunner { scenario, by_second: false }.simulate(0, None, &control).expect("it is not stopped")
+    run_in_detail(scenario, 0, None, &control).expect("it is not stopped")
 }
 
 #[test]
@@ -40,8 +41,7 @@ fn the_estimate_matches_the_real_cost_for_all_built_in_scenarios() {
             scenario.network.default.loss = 0.0;
             scenario.faults.clear();
         }
-        let simulation = ScenarioRunner { scenario: &scenario, by_second: false };
-        let estimate = RunCost::of(&simulation);
+        let estimate = RunCost::of(&scenario);
         let run = simulate(&scenario);
         let messages = run.traffic.sent.iter().sum::<u64>() as f64 / estimate.messages;
         let events = run.events as f64 / estimate.events;
@@ -68,9 +68,8 @@ fn wrong_opinions_because_of_short_timeouts_in_gossip_are_estimated() {
     ] {
         let text = format!("{text}\ntopology.{topology}\ndetector = {{ {detector} }}");
         let scenario = scenario("gossip", &text, &[]);
-        let simulation = ScenarioRunner { scenario: &scenario, by_second: false };
         let run = simulate(&scenario);
-        let ratio = run.events as f64 / RunCost::of(&simulation).events;
+        let ratio = run.events as f64 / RunCost::of(&scenario).events;
         assert!((0.5..2.0).contains(&ratio), "{topology}, {detector}: {ratio} of the estimated events");
     }
 }
@@ -99,7 +98,7 @@ fn runs_that_need_too_much_are_rejected_with_the_estimate() {
         (&["topology.interval=1ns"][..], 1e9, Some("1.2e15 events")),
     ] {
         let scenario = scenario("small", small, sets);
-        let estimate = RunCost::of(&ScenarioRunner { scenario: &scenario, by_second: false });
+        let estimate = RunCost::of(&scenario);
         let error = estimate.too_many_events().or(estimate.too_much_memory(1, 1, memory));
         match message {
             None => assert_eq!(error, None, "{sets:?}"),
@@ -114,9 +113,8 @@ fn runs_that_need_too_much_are_rejected_with_the_estimate() {
 fn optional_state_is_counted_only_where_settings_need_it() {
     let plain = "cluster = { nodes = 100000 }\ntopology = { kind = \"centralized\" }\n\
                  detector = { kind = \"timeout\", timeout = \"3s\" }";
-    let estimate = |sets: &[&str], by_second| {
-        RunCost::of(&ScenarioRunner { scenario: &scenario("plain", plain, sets), by_second })
-    };
+    let estimate =
+        |sets: &[&str], by_second| RunCost::with_detector_cost(&scenario("plain", plain, sets), by_second).0;
     let more = |sets: &[&str]| (estimate(sets, false).memory_bytes - estimate(&[], false).memory_bytes) / 1e5;
     for (set, bytes) in
         [("network.loss=0.1", 40.0), ("verdict.successes=2", 16.0), ("detector.check={every=\"1s\"}", 8.0)]
@@ -143,7 +141,7 @@ fn every_fault_that_can_cause_suspicion_is_counted() {
                  detector = { kind = \"timeout\", timeout = \"3s\" }";
     let estimate = |faults: &str| {
         let fault = format!("faults=[{{ at = \"1m\", {faults} }}]");
-        RunCost::of(&ScenarioRunner { scenario: &scenario("plain", plain, &[&fault]), by_second: false })
+        RunCost::of(&scenario("plain", plain, &[&fault]))
     };
     let crash = estimate("kind = \"crash\", nodes = \"n0..n99\"");
     for other_fault in [
@@ -176,7 +174,7 @@ fn a_group_needs_the_traffic_once_and_each_detector() {
     let with_timeout = |timeout: u32| scenario("plain", plain, &[&format!("detector.timeout={timeout}s")]);
     let scenarios: Vec<Scenario> = (3..19).map(with_timeout).collect();
     let together = |scenarios: &[Scenario]| *Plan::of_scenarios(scenarios.to_vec(), false).cost(0);
-    let alone = |scenario| RunCost::of(&ScenarioRunner { scenario, by_second: false });
+    let alone = |scenario| RunCost::of(scenario);
     assert_eq!(together(&scenarios[..1]), alone(&scenarios[0]));
     let all = together(&scenarios);
     let sum = |field: fn(&RunCost) -> f64| scenarios.iter().map(|one| field(&alone(one))).sum::<f64>();

@@ -9,7 +9,7 @@ use super::execute::{lock, on_threads};
 use super::{RunId, Shard};
 use crate::analysis::cost::DetectorCost;
 use crate::analysis::cost::RunCost;
-use crate::analysis::single_run::{MAX_TOGETHER, ScenarioRunner};
+use crate::analysis::single_run::MAX_TOGETHER;
 use crate::base::config::{Document, InputFile, InputFiles};
 use crate::base::error::Error;
 use crate::engine::outcome::digest::Digest;
@@ -258,7 +258,7 @@ impl CellSummary {
             has_too_short_timeout: scenario.has_too_short_timeout(),
             traffic: traffic.map_or(TrafficKey::Unique(combination), shared),
             replications: scenario.replications,
-            cost: RunCost::with_detector_cost(&ScenarioRunner { scenario, by_second }),
+            cost: RunCost::with_detector_cost(scenario, by_second),
             files: scenario.files.clone(),
         }
     }

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use crate::analysis::cost::RunCost;
-use crate::analysis::single_run::ScenarioRunner;
 use crate::analysis::single_run::{run_planned, with_monitor_lease};
 use crate::analysis::theory::Watch;
 use crate::base::error::Error;
@@ -13,7 +12,7 @@ use crate::engine::network::Transport;
 use crate::engine::outcome::run_outcome::WrongOpinion;
 use crate::engine::protocol::{FaultEffect, FaultEvent, FaultTarget};
 use crate::engine::rng::{Random, RandomPurpose, RandomStreams, mix};
-use crate::engine::simulation::Run;
+use crate::engine::simulation::RunSetup;
 use crate::model::faults::{FaultConfig, plan_all};
 use crate::model::metrics::{Metric, RunRecord};
 use crate::model::scenario::Scenario;
@@ -122,7 +121,7 @@ pub(super) struct Trials<'a> {
 impl<'a> Trials<'a> {
     pub(super) fn new(scenarios: Vec<&'a Scenario>, metric: Metric, control: &'a RunControl) -> Trials<'a> {
         let scenario = scenarios[0];
-        let cost = RunCost::of(&ScenarioRunner { scenario, by_second: false }).seconds(1, 1);
+        let cost = RunCost::of(scenario).seconds(1, 1);
         let measured = scenario.warmup..scenario.duration;
         Trials {
             metric,
@@ -304,7 +303,7 @@ impl<'a> Trials<'a> {
         }
         faults.sort_by_key(|(time, _)| *time);
         let network = scenario.network.to_network();
-        let run = Run {
+        let run = RunSetup {
             cluster,
             network: &if key.is_lossless { network.without_loss() } else { network },
             faults: &with_monitor_lease(faults, scenario),

@@ -9,6 +9,7 @@ use crate::base::config::{Document, FileLoader};
 use crate::engine::event_log::{Event, MessageStep, OpinionChange, RecordedEvents, TimedEvent};
 use crate::engine::protocol::FaultEffect;
 use crate::engine::protocol::Opinion;
+use crate::engine::protocol::cluster::NodeId;
 use crate::model::scenario::built_in;
 
 /// Calls `check` for every built-in scenario, shortened and with packet loss, and for the scenarios in `tests/data/all-keys`.
@@ -41,8 +42,7 @@ fn everything() -> EventFilter {
 }
 
 fn outcome(scenario: &Scenario, event_filter: Option<EventFilter>) -> EngineOutput {
-    let simulation = ScenarioRunner { scenario, by_second: false };
-    simulation.simulate(0, event_filter, &RunControl::default()).expect("an outcome")
+    run_in_detail(scenario, 0, event_filter, &RunControl::default()).expect("an outcome")
 }
 
 #[test]

@@ -15,7 +15,7 @@ use crate::model::metrics::{LongTermRate, RunRecord, Survival};
 use crate::model::scenario::Scenario;
 
 /// Simulates for a search.
-pub(crate) trait Simulator {
+pub(crate) trait Evaluator {
     /// All runs of a scenario.
     fn runs(&mut self, scenario: Scenario) -> Result<Vec<RunRecord>, Error>;
 
@@ -98,7 +98,7 @@ impl Candidate {
 pub(super) struct Assessor<'a> {
     settings: &'a Settings,
     goals: Goals,
-    simulator: &'a mut dyn Simulator,
+    evaluator: &'a mut dyn Evaluator,
     detections: BTreeMap<Vec<String>, Detection>,
     risks: BTreeMap<(Vec<String>, Precision), Risks>,
     survivals: BTreeMap<Vec<String>, bool>,
@@ -109,10 +109,10 @@ impl<'a> Assessor<'a> {
     pub(super) fn new(
         settings: &'a Settings,
         goals: Goals,
-        simulator: &'a mut dyn Simulator,
+        evaluator: &'a mut dyn Evaluator,
     ) -> Assessor<'a> {
         let (detections, risks, survivals, traffic) = Default::default();
-        Assessor { settings, goals, simulator, detections, risks, survivals, traffic }
+        Assessor { settings, goals, evaluator, detections, risks, survivals, traffic }
     }
 
     pub(super) fn candidate(&mut self, setting: &Setting) -> Result<Candidate, Error> {
@@ -126,7 +126,7 @@ impl<'a> Assessor<'a> {
 
     pub(super) fn detection(&mut self, setting: &Setting) -> Result<Detection, Error> {
         remembered(&mut self.detections, setting.assignments.clone(), || {
-            detection::simulate(self.settings, setting, &self.goals.detection_or_default(), self.simulator)
+            detection::simulate(self.settings, setting, &self.goals.detection_or_default(), self.evaluator)
         })
     }
 
@@ -142,7 +142,7 @@ impl<'a> Assessor<'a> {
         let is_slow = self.risks.get(&(Vec::new(), Precision::Full)).is_some_and(Risks::is_expensive);
         let precision = if is_slow { Precision::Full } else { precision };
         remembered(&mut self.risks, (setting.assignments.clone(), precision), || {
-            self.simulator.risks(&self.settings.with(&setting.assignments)?, precision, limit)
+            self.evaluator.risks(&self.settings.with(&setting.assignments)?, precision, limit)
         })
     }
 
@@ -150,7 +150,7 @@ impl<'a> Assessor<'a> {
         remembered(&mut self.survivals, setting.assignments.clone(), || {
             let watch = Watch::of(&setting.scenario);
             let is_possible = length.seconds() < watch.longest_timeout + watch.gap;
-            Ok(is_possible && self.simulator.survives(&self.settings.with(&setting.assignments)?, length)?)
+            Ok(is_possible && self.evaluator.survives(&self.settings.with(&setting.assignments)?, length)?)
         })
     }
 
@@ -162,7 +162,7 @@ impl<'a> Assessor<'a> {
             let scenario = self.settings.with(&setting.assignments)?;
             let without_faults =
                 Scenario { faults: Vec::new(), replications: 1, warmup, duration, ..scenario };
-            let run = &self.simulator.runs(without_faults)?[0];
+            let run = &self.evaluator.runs(without_faults)?[0];
             let [messages_per_s, bytes_per_s] =
                 [run.sent(), run.traffic.bytes].map(|sum| sum as f64 / run.counted_s);
             Ok(Traffic { messages_per_s, bytes_per_s })

@@ -1,6 +1,6 @@
 //! The detection time of a single crash of a machine, in seconds.
 
-use super::assessment::Simulator;
+use super::assessment::Evaluator;
 use super::goals::DetectionGoal;
 use super::settings::{Setting, Settings};
 use crate::analysis::theory::{Prediction, Watch};
@@ -34,16 +34,16 @@ pub(super) fn simulate(
     settings: &Settings,
     setting: &Setting,
     goal: &DetectionGoal,
-    simulator: &mut dyn Simulator,
+    evaluator: &mut dyn Evaluator,
 ) -> Result<Detection, Error> {
     let scenario = settings.with(&setting.assignments)?;
     if has_special_crashes(&scenario) {
-        return Ok(Detection::of(&simulator.runs(scenario)?, goal));
+        return Ok(Detection::of(&evaluator.runs(scenario)?, goal));
     }
     let mut with_crashes = |crashes: u64, expected: f64| -> Result<Detection, Error> {
         let changes =
             [setting.assignments.clone(), crash_experiment(&scenario, goal, crashes, expected)].concat();
-        Ok(Detection::of(&simulator.runs(settings.with(&changes)?)?, goal))
+        Ok(Detection::of(&evaluator.runs(settings.with(&changes)?)?, goal))
     };
     let crashes = match goal.statistic {
         Statistic::Quantile(level @ ..1.0) => observations_to_bound(level).max(MIN_CRASHES),

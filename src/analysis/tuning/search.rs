@@ -5,7 +5,7 @@
 //!    shortest one that is safe enough.
 //! 3. If that fails, the interval is halved. Only a goal for messages makes it longer.
 
-use super::assessment::{Assessor, Candidate, Simulator};
+use super::assessment::{Assessor, Candidate, Evaluator};
 use super::goals::{GoalKind, Goals};
 use super::settings::{Setting, Settings};
 use crate::analysis::theory::Watch;
@@ -68,12 +68,12 @@ pub(crate) fn tune(
     settings: &Settings,
     unrestricted: Option<&Settings>,
     goals: Goals,
-    simulator: &mut dyn Simulator,
+    evaluator: &mut dyn Evaluator,
 ) -> Result<Tuning, Error> {
     let mut search = Search {
         settings,
         goals,
-        assessor: Assessor::new(settings, goals, simulator),
+        assessor: Assessor::new(settings, goals, evaluator),
         nearest: None,
         nearest_interval: None,
     };

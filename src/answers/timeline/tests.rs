@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::*;
-use crate::analysis::single_run::ScenarioRunner;
+use crate::analysis::single_run::run_in_detail;
 use crate::base::config::{Document, FileLoader};
 use crate::engine::control::RunControl;
 use crate::engine::event_log::{EventFilter, EventSelector, OpinionChange};
@@ -140,12 +140,11 @@ fn filtered_log_has_the_same_opinions() {
         for = "40s"
         "#,
     );
-    let simulation = ScenarioRunner { scenario: &scenario, by_second: false };
     let (from, until) = (Time::ZERO, Time::ZERO + scenario.duration);
     let opinions = |selects: EventSelector| -> Vec<Lasting<OpinionChange>> {
         let event_filter = Some(EventFilter { from, until, max_events: usize::MAX, selects });
         let event_log =
-            simulation.simulate(0, event_filter, &RunControl::default()).expect("an outcome").event_log;
+            run_in_detail(&scenario, 0, event_filter, &RunControl::default()).expect("an outcome").event_log;
         let mut opinions =
             NodeHistories::of(&scenario, &event_log, &BTreeSet::new(), TimeRange { from, until }).opinions;
         opinions.retain(|range| range.value.pair.subject == NodeId(1));

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::*;
-use crate::analysis::single_run::ScenarioRunner;
+use crate::analysis::single_run::run_in_detail;
 use crate::base::config::{Document, FileLoader};
 use crate::engine::control::RunControl;
 use crate::engine::event_log::EventFilter;
@@ -26,9 +26,9 @@ fn each_trace(max_events: usize, check: impl Fn(&str, &Trace<'_>, &EngineOutput)
             let end = Time::ZERO + scenario.duration;
             let window = [20, 80].map(|seconds| Time::from_nanos(seconds * 1_000_000_000).min(end));
             let (from, until) = (window[0], window[1]);
-            let simulation = ScenarioRunner { scenario: &scenario, by_second: false };
             let event_filter = Some(EventFilter { from, until, max_events, selects: Arc::new(|_| true) });
-            let outcome = simulation.simulate(0, event_filter, &RunControl::default()).expect("an outcome");
+            let outcome =
+                run_in_detail(&scenario, 0, event_filter, &RunControl::default()).expect("an outcome");
             let window = TimeRange { from, until };
             let event_log = &outcome.event_log;
             let trace = Trace { scenario: &scenario, run: 0, window, nodes: None, event_log };

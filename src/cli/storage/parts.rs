@@ -6,7 +6,7 @@ use super::results::check_revision;
 use crate::analysis::runner::{Journal, JournalHeader, Shard};
 use crate::base::error::{Error, ErrorKind};
 use crate::base::files::{file_error, shown};
-use crate::commands::{Execution, Experiment, Job, Request, quote_for_shell};
+use crate::commands::{Experiment, Job, Request, Workspace, quote_for_shell};
 
 /// A folder with a file for each shard.
 pub(crate) struct Parts<'a> {
@@ -30,15 +30,15 @@ impl Parts<'_> {
         self.first.experiment.request.clone()
     }
 
-    /// Gives an execution the runs of all parts. Returns an error if any are missing.
+    /// Gives a workspace the runs of all parts. Returns an error if any are missing.
     pub(crate) fn copy_runs(
         &self,
         job: &Job,
-        execution: &mut Execution,
+        workspace: &mut Workspace,
         notify: impl Fn(String),
     ) -> Result<(), Error> {
         let sweep = job.as_sweep()?;
-        execution.is_read_only = true;
+        workspace.is_read_only = true;
         // One file after the other, because a process can open only a limited number.
         for path in &self.paths {
             let Some(mut part) = ShardFile::read(path)? else { continue };
@@ -49,9 +49,9 @@ impl Parts<'_> {
                     "note: the last {lost} bytes of {name} are incomplete or damaged, and are ignored"
                 ));
             }
-            execution.journal.import(&mut part.journal)?;
+            workspace.journal.import(&mut part.journal)?;
         }
-        let missing = sweep.unfinished_shards(self.first.shard.count, &mut execution.journal)?;
+        let missing = sweep.unfinished_shards(self.first.shard.count, &mut workspace.journal)?;
         let count = match missing.len() {
             0 => return Ok(()),
             1 => "1 shard is".to_owned(),

@@ -7,7 +7,7 @@ use crate::analysis::runner::{CellResult, Journal, Plan, RunId};
 use crate::answers::formats::Report;
 use crate::base::error::{Error, printable};
 use crate::base::files::{ResultsFolder, shown};
-use crate::commands::{Detail, Execution, Experiment, Job, Request, ScenarioInput, Session};
+use crate::commands::{Detail, Experiment, Job, Request, ScenarioInput, Session, Workspace};
 use crate::engine::ENGINE_REVISION;
 
 /// A finished experiment in a folder.
@@ -71,9 +71,9 @@ impl StoredResults {
 }
 
 fn report_of_runs(request: Request, journal: Journal, session: &Session) -> Result<Report, Error> {
-    let mut execution =
-        Execution { journal, is_read_only: true, detail: Detail::Sections, ..Execution::new(session) };
-    Job::prepare(request)?.execute(&mut execution)
+    let mut workspace =
+        Workspace { journal, is_read_only: true, detail: Detail::Sections, ..Workspace::new(session) };
+    Job::prepare(request)?.execute(&mut workspace)
 }
 
 /// Returns an error if another engine has simulated the runs in a file.

@@ -1,4 +1,4 @@
-//! Lets an execution write its runs and its tables to the disk.
+//! Lets a workspace write its runs and its tables to the disk.
 
 #![allow(
     clippy::disallowed_types,
@@ -12,7 +12,7 @@ use super::RECORDS;
 use crate::analysis::runner::{Journal, JournalHeader, Shard};
 use crate::base::error::Error;
 use crate::base::files::{ResultsFolder, shown};
-use crate::commands::{Execution, Experiment};
+use crate::commands::{Experiment, Workspace};
 
 /// The time between two attempts to open a journal that another process is writing.
 const RETRY_INTERVAL: Duration = Duration::from_millis(200);
@@ -33,38 +33,38 @@ pub(crate) struct Store<'a> {
 impl Store<'_> {
     /// Opens the folder and its journal, so that errors are reported before the simulation. `inputs` are the files and
     /// folders that the command reads.
-    pub(crate) fn open(&self, execution: &mut Execution, inputs: &[PathBuf]) -> Result<(), Error> {
+    pub(crate) fn open(&self, workspace: &mut Workspace, inputs: &[PathBuf]) -> Result<(), Error> {
         let mut name = self.folder.file_name().unwrap_or_default().to_os_string();
         name.push(".journal");
-        execution.folder = Some(ResultsFolder::create(self.folder, inputs)?);
-        self.open_journal(execution, &self.folder.with_file_name(name), Shard::ALL)?;
+        workspace.folder = Some(ResultsFolder::create(self.folder, inputs)?);
+        self.open_journal(workspace, &self.folder.with_file_name(name), Shard::ALL)?;
         match self.earlier_runs()? {
             // Finished results are not simulated again. A budget could even replace them by fewer runs.
-            Some(mut earlier) if self.resume || execution.budget.is_some() => {
-                execution.journal.import(&mut earlier)
+            Some(mut earlier) if self.resume || workspace.budget.is_some() => {
+                workspace.journal.import(&mut earlier)
             }
             _ => Ok(()),
         }
     }
 
     /// Opens only the file for the runs of a shard.
-    pub(crate) fn open_part(&self, execution: &mut Execution, shard: Shard) -> Result<(), Error> {
+    pub(crate) fn open_part(&self, workspace: &mut Workspace, shard: Shard) -> Result<(), Error> {
         self.open_journal(
-            execution,
+            workspace,
             &self.folder.join(format!("{}-of-{}.part", shard.number, shard.count)),
             shard,
         )
     }
 
     /// If another process is writing the journal, waits until that ends.
-    fn open_journal(&self, execution: &mut Execution, path: &Path, shard: Shard) -> Result<(), Error> {
+    fn open_journal(&self, workspace: &mut Workspace, path: &Path, shard: Shard) -> Result<(), Error> {
         let name = shown(path);
         if path.exists() && !self.resume {
             return Err(Error::invalid(format!("{name} is left from an interrupted command"))
                 .with_help("use --resume to continue, or delete the file to start again"));
         }
         let mut is_waiting = false;
-        execution.journal = loop {
+        workspace.journal = loop {
             if let Some(journal) = Journal::open(path, self.experiment, shard)? {
                 break journal;
             }
@@ -72,9 +72,9 @@ impl Store<'_> {
                 (self.notify)(format!("another process is writing {name}; waiting until it ends"));
             }
             std::thread::sleep(RETRY_INTERVAL);
-            execution.check_interrupted()?;
+            workspace.check_interrupted()?;
         };
-        let lost = execution.journal.lost_bytes();
+        let lost = workspace.journal.lost_bytes();
         if lost > 0 {
             (self.notify)(format!(
                 "note: the last {lost} bytes of {name} are incomplete or damaged; their runs are repeated"
@@ -111,21 +111,21 @@ impl Store<'_> {
     }
 
     /// Adds the runs and the manifest to the folder, and puts it in its place.
-    pub(crate) fn finish(&self, execution: &mut Execution) -> Result<(), Error> {
-        let Some(folder) = execution.folder.take() else { return Ok(()) };
-        execution.journal.write_in_order(self.experiment, &mut folder.file(RECORDS)?)?;
+    pub(crate) fn finish(&self, workspace: &mut Workspace) -> Result<(), Error> {
+        let Some(folder) = workspace.folder.take() else { return Ok(()) };
+        workspace.journal.write_in_order(self.experiment, &mut folder.file(RECORDS)?)?;
         let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH);
-        execution.add_to_manifest("version", self.experiment.version.as_str());
-        execution.add_to_manifest("engine_revision", self.experiment.engine_revision);
-        execution.add_to_manifest("command", self.experiment.command());
-        execution.add_to_manifest("finished_unix_s", now.map_or(0, |age| age.as_secs() as i64));
-        execution.add_to_manifest("wall_s", self.started.elapsed().as_secs_f64());
-        execution.add_to_manifest("threads", execution.threads as i64);
-        execution.add_to_manifest("events", execution.control.progress().events as i64);
-        execution.add_to_manifest("machine", format!("{} {}", std::env::consts::ARCH, std::env::consts::OS));
-        folder.finish(std::mem::take(&mut execution.manifest))?;
-        if !execution.is_partial {
-            execution.journal.delete();
+        workspace.add_to_manifest("version", self.experiment.version.as_str());
+        workspace.add_to_manifest("engine_revision", self.experiment.engine_revision);
+        workspace.add_to_manifest("command", self.experiment.command());
+        workspace.add_to_manifest("finished_unix_s", now.map_or(0, |age| age.as_secs() as i64));
+        workspace.add_to_manifest("wall_s", self.started.elapsed().as_secs_f64());
+        workspace.add_to_manifest("threads", workspace.threads as i64);
+        workspace.add_to_manifest("events", workspace.control.progress().events as i64);
+        workspace.add_to_manifest("machine", format!("{} {}", std::env::consts::ARCH, std::env::consts::OS));
+        folder.finish(std::mem::take(&mut workspace.manifest))?;
+        if !workspace.is_partial {
+            workspace.journal.delete();
         }
         Ok(())
     }

@@ -5,7 +5,7 @@
 use std::ops::RangeInclusive;
 
 use crate::analysis::cost::RunCost;
-use crate::analysis::single_run::ScenarioRunner;
+use crate::analysis::single_run::run_in_detail;
 use crate::analysis::tuning::{Setting, Settings};
 use crate::answers::{ALARM_MARGIN_SECONDS, Reproduction};
 use crate::base::config::InputFiles;
@@ -68,7 +68,7 @@ impl Reconstruction {
 
     /// A number of runs that takes a few seconds.
     pub(crate) fn affordable_runs(&self) -> u32 {
-        let cost = RunCost::of(&ScenarioRunner { scenario: self.scenario(), by_second: false });
+        let cost = RunCost::of(self.scenario());
         ((EVENTS / cost.events) as u32).clamp(*RUNS.start(), *RUNS.end())
     }
 
@@ -155,7 +155,7 @@ fn nodes_are_independent(scenario: &Scenario) -> bool {
 }
 
 fn simulate(scenario: &Scenario, run: u32, control: &RunControl) -> Result<Outcome, Error> {
-    let result = ScenarioRunner { scenario, by_second: false }.simulate(run, None, control);
+    let result = run_in_detail(scenario, run, None, control);
     Ok(result.ok_or_else(Error::interrupted)?.outcome)
 }
 

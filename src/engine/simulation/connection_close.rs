@@ -30,7 +30,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     pub(super) fn close_connections(&mut self, subject: NodeIndex) {
         let observers = if self.properties.elects_leader {
             // Followers watch their leader without the detector.
-            self.run
+            self.setup
                 .cluster
                 .all_members()
                 .filter(|member| *member != self.node_order.node_at(subject))
@@ -66,7 +66,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         };
         match delivery {
             Delivery::Arrives(latency) | Delivery::ArrivesTwice(latency, _) => {
-                let delay = match self.run.network.connections.on_disconnect {
+                let delay = match self.setup.network.connections.on_disconnect {
                     DisconnectPolicy::Probe => latency + self.reconnect_delay(observer, subject),
                     DisconnectPolicy::Ignore | DisconnectPolicy::Suspect => latency,
                 };
@@ -113,7 +113,7 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         {
             return;
         }
-        let (now, policy) = (state.now, state.run.network.connections.on_disconnect);
+        let (now, policy) = (state.now, state.setup.network.connections.on_disconnect);
         if policy == DisconnectPolicy::Suspect {
             let (detectors, node_order, mut scheduler) = state.detectors_and_scheduler();
             for detector in detectors {

@@ -14,7 +14,7 @@ mod interference;
 mod stretch;
 
 use super::state::SimulationState;
-use super::{EventLoop, EventOf, Run, ScheduledEvent};
+use super::{EventLoop, EventOf, RunSetup, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
 use crate::engine::monitoring::{FailureDetector, IndexPair};
 use crate::engine::network::tcp::{CONTROL_KIND, Direction};
@@ -65,14 +65,14 @@ impl FastPath<'_> {
     pub(super) const BYTES_PER_NODE: usize = size_of::<InFlightUntil>() + size_of::<u8>();
 
     pub(super) fn new<D: Detector>(
-        run: &Run<'_>,
+        setup: &RunSetup<'_>,
         properties: &Properties,
         node_order: &NodeOrder,
         detectors: &[FailureDetector<D>],
     ) -> Self {
-        let nodes = run.cluster.nodes() as usize;
+        let nodes = setup.cluster.nodes() as usize;
         FastPath {
-            fault_times: FaultTimes::new(run.faults, node_order, properties.application_message.is_some()),
+            fault_times: FaultTimes::new(setup.faults, node_order, properties.application_message.is_some()),
             in_flight: vec![InFlightUntil::default(); nodes],
             uncounted_rounds: vec![0; nodes],
             // `None` is less than any timeout.
@@ -128,13 +128,13 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
 
     /// Asks the topology which exchange a timer starts.
     fn exchange(&mut self, sender: NodeIndex, timer: T::Timer) -> Option<Exchange> {
-        let SimulationState { fast_path, node_order, node_states, run, now, .. } = &mut self.state;
+        let SimulationState { fast_path, node_order, node_states, setup, now, .. } = &mut self.state;
         let state_of = |node| {
             let index = node_order.index_of(node).as_usize();
             node_states[index].is_up().then(|| &self.nodes[index])
         };
         let (me, state) = (node_order.node_at(sender), &self.nodes[sender.as_usize()]);
-        let view = ClusterView { me, state, state_of: &state_of, cluster: run.cluster, now: *now };
+        let view = ClusterView { me, state, state_of: &state_of, cluster: setup.cluster, now: *now };
         let receivers = &mut fast_path.as_mut()?.receivers;
         receivers.clear();
         self.topology.exchange(&view, timer, receivers)
@@ -235,7 +235,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         exchange: Exchange,
     ) -> Option<Stretch> {
         let now = self.now;
-        let end = if self.is_measuring() { self.run.end.just_after() } else { self.run.count_from };
+        let end = if self.is_measuring() { self.setup.end.just_after() } else { self.setup.count_from };
         let mut until = end.min(self.peak_load.horizon(now)).min(fast_path.fault_times.next(sender, now));
         let no_deadline = RoundDeadline { first: Time::NEVER, after_previous: Span::LONGEST };
         let mut deadline = exchange.protocol_timeout.unwrap_or(no_deadline);
@@ -259,11 +259,11 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
             replied: Vec::new(),
         });
         buffers.iter_mut().zip(&fast_path.receivers).for_each(|(buffer, node)| buffer.node = *node);
-        let jitter_stream = self.run.cluster.random_stream_id(exchange.jitter_of);
+        let jitter_stream = self.setup.cluster.random_stream_id(exchange.jitter_of);
         let timeout = exchange.reply.and_then(|reply| reply.timeout);
         Some(Stretch {
             exchange,
-            jitter: self.run.random_streams.of(RandomPurpose::Jitter).by_time(jitter_stream, 0),
+            jitter: self.setup.random_streams.of(RandomPurpose::Jitter).by_time(jitter_stream, 0),
             next: RoundStart { time: now, due: exchange.due },
             until,
             max_duration: fast_path.max_latency.min(timeout.unwrap_or(Span::LONGEST)),

@@ -36,7 +36,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let node = match (target, state.detectors[0].scorer.leader()) {
             (FaultTarget::Node(node), _) | (FaultTarget::Leader, Some(node)) => Some(node),
             (FaultTarget::Follower(others), Some(leader)) => {
-                Some(NodeId((leader.0 + others + 1) % state.run.cluster.members))
+                Some(NodeId((leader.0 + others + 1) % state.setup.cluster.members))
             }
             (FaultTarget::Network, _) => None,
             (_, None) => return, // There is no leader.
@@ -45,7 +45,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         state.active_faults.insert(fault_id, (node, effect));
         if let FaultEffect::Partition(partition) = effect {
             for detector in &mut state.detectors {
-                detector.partitions.start(fault_id, partition, state.run.cluster, node);
+                detector.partitions.start(fault_id, partition, state.setup.cluster, node);
             }
             state.delivers_directly = false;
         }
@@ -83,7 +83,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             (FaultEffect::Pause(_) | FaultEffect::Partition(_), _) | (_, None) => (),
         }
         // A node that fails while it is marked down gets no new verdict.
-        if let Some(policy) = &state.run.restart {
+        if let Some(policy) = &state.setup.restart {
             self.schedule_restarts(policy);
         }
     }
@@ -148,7 +148,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 for detector in &mut state.detectors {
                     detector.partitions.end(fault_id, state.now);
                 }
-                state.delivers_directly = state.partitions().is_empty() && state.run.event_filter.is_none();
+                state.delivers_directly = state.partitions().is_empty() && state.setup.event_filter.is_none();
             }
             (FaultEffect::Degradation(_), _) => state.network.end_degradation(fault_id, node),
             (_, None) => (),
@@ -345,14 +345,14 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         self.clear_receive_queue(node_index);
         self.clear_pauses(node_index);
         self.hangs.remove(&node);
-        if refuses_connections && self.run.network.connections.on_disconnect != DisconnectPolicy::Ignore {
+        if refuses_connections && self.setup.network.connections.on_disconnect != DisconnectPolicy::Ignore {
             self.close_connections(node_index);
         }
     }
 
     /// A fault begins or ends. Clients do not notice slow nodes, slow clocks and degraded links.
     fn add_to_history(&mut self, node: Option<NodeId>, effect: &FaultEffect, begins: bool) {
-        if !self.run.keeps_history {
+        if !self.setup.keeps_history {
             return;
         }
         for scorer in self.detectors.iter_mut().map(|detector| &mut detector.scorer) {

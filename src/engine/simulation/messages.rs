@@ -17,7 +17,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     /// Whether the warm-up is over.
     #[inline]
     pub(super) fn is_measuring(&self) -> bool {
-        self.now >= self.run.count_from
+        self.now >= self.setup.count_from
     }
 
     #[inline(always)]
@@ -109,7 +109,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     fn schedule_arrival(&mut self, channel: u8, in_flight: InFlight<T::Message>, delay: Span) {
         let arrival = self.now + delay;
         self.note_in_flight(in_flight.from, in_flight.to, arrival);
-        if arrival <= self.run.end {
+        if arrival <= self.setup.end {
             self.queue.push(arrival, ScheduledEvent::Arrival { channel, in_flight });
         } else {
             self.release_payload(&in_flight);
@@ -170,7 +170,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// Adds a message to the receive queue of a node.
     pub(super) fn enqueue(&mut self, channel: u8, in_flight: InFlight<T::Message>, arrived: Time) {
-        let (now, node_index, count_from) = (self.now, in_flight.to, self.run.count_from);
+        let (now, node_index, count_from) = (self.now, in_flight.to, self.setup.count_from);
         let generation = self.node_states[node_index.as_usize()].generation();
         let extra_delay = self.processing_delay(node_index);
         let Some(receive_queue) = self.receive_queues.get_mut(&node_index) else { return };
@@ -195,7 +195,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// Takes the message that a node has just handled. The node begins with the next one.
     pub(super) fn next_handled(&mut self, node_index: NodeIndex) -> Option<DeliveredOf<T>> {
-        let (now, count_from) = (self.now, self.run.count_from);
+        let (now, count_from) = (self.now, self.setup.count_from);
         let extra_delay = self.processing_delay(node_index);
         let receive_queue = self.receive_queues.get_mut(&node_index)?;
         let (handled, next) = receive_queue.finish(now, count_from, extra_delay)?;
@@ -211,7 +211,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     fn processing_delay(&self, node_index: NodeIndex) -> Span {
         let Some(distributions) = self.slow_nodes.get(&node_index) else { return Span::ZERO };
         let node_stream = self.node_order.random_stream_id(node_index);
-        let streams = self.run.random_streams.of(RandomPurpose::ProcessingDelay);
+        let streams = self.setup.random_streams.of(RandomPurpose::ProcessingDelay);
         let delays = distributions.iter().map(|(fault_id, distribution)| {
             // The upper half of the number identifies the fault in the scenario, the lower half one of its
             // occurrences.
@@ -269,7 +269,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// The host of a crashed process answers "connection refused".
     pub(super) fn send_refusal(&mut self, in_flight: InFlight<T::Message>) {
-        if self.run.network.connections.on_disconnect == DisconnectPolicy::Probe {
+        if self.setup.network.connections.on_disconnect == DisconnectPolicy::Probe {
             return; // The sender keeps trying to connect.
         }
         let [to, from] = self.sender_and_receiver(&in_flight);

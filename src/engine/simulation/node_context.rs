@@ -70,7 +70,7 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
     }
 
     fn cluster(&self) -> Cluster {
-        self.state.run.cluster
+        self.state.setup.cluster
     }
 
     fn now(&self) -> Time {
@@ -80,23 +80,23 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
     fn random(&self, purpose: RandomPurpose, about: NodeId) -> Random {
         let generation = self.state.node_states[self.node_index.as_usize()].generation();
         self.state
-            .run
+            .setup
             .random_streams
             .of(purpose)
-            .at(self.state.run.cluster.random_stream_id(about), u64::from(generation))
+            .at(self.state.setup.cluster.random_stream_id(about), u64::from(generation))
     }
 
     #[inline]
     fn random_at(&self, purpose: RandomPurpose, about: NodeId, at: Time) -> Random {
         self.state
-            .run
+            .setup
             .random_streams
             .of(purpose)
-            .at(self.state.run.cluster.random_stream_id(about), at.nanos())
+            .at(self.state.setup.cluster.random_stream_id(about), at.nanos())
     }
 
     fn shared_random(&self, purpose: RandomPurpose) -> Random {
-        self.state.run.random_streams.of(purpose).at(u64::MAX, 0)
+        self.state.setup.random_streams.of(purpose).at(u64::MAX, 0)
     }
 
     #[inline(always)]

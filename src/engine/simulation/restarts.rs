@@ -39,7 +39,7 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         for node in state.detectors[0].scorer.take_verdicts() {
             let is_restarting =
                 state.kill_times.get(&node).is_some_and(|time| state.now < *time + policy.takes);
-            if state.run.cluster.is_member(node) && !is_restarting {
+            if state.setup.cluster.is_member(node) && !is_restarting {
                 state.kill_times.insert(node, state.now + policy.after);
                 state.schedule(state.now + policy.after, ScheduledEvent::Restart(node, RestartStep::Kill));
             }
@@ -48,8 +48,8 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
 
     #[cold]
     pub(super) fn handle_restart_step(&mut self, node: NodeId, step: RestartStep) {
-        let (run, now) = (self.state.run, self.state.now);
-        let Some(policy) = &run.restart else { return };
+        let (setup, now) = (self.state.setup, self.state.now);
+        let Some(policy) = &setup.restart else { return };
         // The steps of an earlier restart have other times.
         let is_due = |delay: Span| now == self.state.kill_times[&node] + delay;
         match step {
@@ -66,8 +66,8 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
     }
 
     fn kill(&mut self, node: NodeId, is_repeated: bool) {
-        let (run, now) = (self.state.run, self.state.now);
-        let Some(policy) = &run.restart else { return };
+        let (setup, now) = (self.state.setup, self.state.now);
+        let Some(policy) = &setup.restart else { return };
         let state = &mut self.state;
         state.kill_times.insert(node, now);
         state.detectors[0].scorer.node_killed(node, is_repeated, now);

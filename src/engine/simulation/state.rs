@@ -8,7 +8,7 @@ use super::node_context::NodeContext;
 use super::paused_nodes::PausedNodes;
 use super::simultaneous::SimultaneousEvents;
 use super::tcp_messages::TcpMessage;
-use super::{DeliveredOf, EventOf, InFlight, Run, ScheduledEvent};
+use super::{DeliveredOf, EventOf, InFlight, RunSetup, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::Event;
 use crate::engine::monitoring::{DetectorId, FailureDetector, IndexPair};
@@ -34,7 +34,7 @@ type ByFault<E> = Vec<(u64, E)>;
 pub(super) struct SimulationState<'a, T: Topology, D: Detector> {
     pub(super) topology: &'a T,
     pub(super) properties: Properties,
-    pub(super) run: &'a Run<'a>,
+    pub(super) setup: &'a RunSetup<'a>,
     pub(super) now: Time,
     pub(super) queue: Queue<EventOf<T>>,
     pub(super) simultaneous: SimultaneousEvents<EventOf<T>>,
@@ -113,32 +113,32 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     pub(super) fn new(
         topology: &'a T,
         properties: Properties,
-        run: &'a Run<'a>,
+        setup: &'a RunSetup<'a>,
         detectors: Vec<FailureDetector<D>>,
         uses_fast_path: bool,
     ) -> Self {
-        let cluster = run.cluster;
-        let seconds = if run.counts_by_second { run.end.second() as usize + 1 } else { 0 };
-        let allows_fast_path = properties.has_exchanges && run.network.is_stable();
+        let cluster = setup.cluster;
+        let seconds = if setup.counts_by_second { setup.end.second() as usize + 1 } else { 0 };
+        let allows_fast_path = properties.has_exchanges && setup.network.is_stable();
         let uses_fast_path =
-            uses_fast_path && allows_fast_path && run.event_filter.is_none() && run.restart.is_none();
+            uses_fast_path && allows_fast_path && setup.event_filter.is_none() && setup.restart.is_none();
         let pairs: usize = detectors.iter().map(FailureDetector::pair_count).sum();
         let mut state = SimulationState {
             topology,
-            run,
+            setup,
             now: Time::ZERO,
             queue: Queue::new(),
             simultaneous: SimultaneousEvents::new(),
             periodic_timers: PeriodicTimers::new(),
             node_order: NodeOrder::new(cluster, |member| match properties.phase_interval {
-                Some(interval) => random_phase(member, interval, run.random_streams).nanos(),
+                Some(interval) => random_phase(member, interval, setup.random_streams).nanos(),
                 None => 0,
             }),
             node_states: vec![NodeState::default(); cluster.nodes() as usize],
-            network: NetworkState::new(run.network, run.random_streams),
+            network: NetworkState::new(setup.network, setup.random_streams),
             tcp_connections: TcpConnections::new(),
             payloads: Payloads::new(),
-            delivers_directly: run.event_filter.is_none(),
+            delivers_directly: setup.event_filter.is_none(),
             receive_queues: BTreeMap::new(),
             past_wait_times: None,
             slow_nodes: BTreeMap::new(),
@@ -147,12 +147,12 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
             paused_applications: PausedNodes::new(),
             hangs: BTreeMap::new(),
             kill_times: BTreeMap::new(),
-            can_have_notifications: run.restart.is_some()
+            can_have_notifications: setup.restart.is_some()
                 || detectors.iter().any(FailureDetector::can_notify),
             prefetches: pairs * FailureDetector::<D>::BYTES_PER_PAIR > CACHE_BYTES,
             detectors,
             traffic: MessageCounts::new(topology.message_kinds(), seconds),
-            peak_load: PeakLoad::new(cluster, if uses_fast_path { run.end.second() } else { 0 }),
+            peak_load: PeakLoad::new(cluster, if uses_fast_path { setup.end.second() } else { 0 }),
             fast_path: None,
             properties,
             active_faults: BTreeMap::new(),
@@ -164,7 +164,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         }
         if uses_fast_path {
             state.fast_path =
-                Some(Box::new(FastPath::new(run, &state.properties, &state.node_order, &state.detectors)));
+                Some(Box::new(FastPath::new(setup, &state.properties, &state.node_order, &state.detectors)));
         }
         for node in cluster.members..cluster.nodes() {
             if let Some(capacity) = state.properties.capacity {
@@ -187,7 +187,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
 
     /// The observers that count in the results for a subject.
     pub(super) fn observers_of(&self, subject: NodeId) -> Vec<NodeId> {
-        match self.properties.counted_observers(self.run.cluster, subject) {
+        match self.properties.counted_observers(self.setup.cluster, subject) {
             None => {
                 self.detectors[0].current_observers_of(&self.node_order, self.node_order.index_of(subject))
             }
@@ -200,7 +200,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     /// How many pairs count in the results that consist of `node` and another node that is up. Zero if only
     /// current observers count.
     pub(super) fn counted_pairs_of(&self, node: NodeId) -> u64 {
-        let (properties, cluster) = (&self.properties, self.run.cluster);
+        let (properties, cluster) = (&self.properties, self.setup.cluster);
         let is_up = |other: &u32| {
             let node_index = self.node_order.index_of(NodeId(*other));
             *other != node.0 && self.node_states[node_index.as_usize()].is_up()
@@ -252,8 +252,8 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     pub(super) fn detectors_and_scheduler(
         &mut self,
     ) -> (&mut [FailureDetector<D>], &NodeOrder, Scheduler<'_, T>) {
-        let SimulationState { detectors, node_order, queue, run, .. } = self;
-        (detectors, node_order, Scheduler { queue, end: run.end })
+        let SimulationState { detectors, node_order, queue, setup, .. } = self;
+        (detectors, node_order, Scheduler { queue, end: setup.end })
     }
 
     /// A detector checks the deadline of a pair.
@@ -312,7 +312,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     pub(super) fn share_done(&self) -> f64 {
         let link_seconds = self.fast_path.as_ref().map_or(0.0, |fast_path| fast_path.link_seconds);
         let counted = link_seconds / self.detectors[0].pair_count().max(1) as f64;
-        (self.now.seconds().max(counted) / self.run.end.seconds()).min(1.0)
+        (self.now.seconds().max(counted) / self.setup.end.seconds()).min(1.0)
     }
 
     /// Moves the clock to the next event.
@@ -326,7 +326,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     /// Schedules an event, unless it is due after the end of the run.
     #[inline]
     pub(super) fn schedule(&mut self, time: Time, event: EventOf<T>) {
-        if time <= self.run.end {
+        if time <= self.setup.end {
             self.queue.push(time, event);
         }
     }

@@ -63,7 +63,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             channel,
             carries_heartbeats: role != MessageRole::Other,
         });
-        if role == MessageRole::Request && self.run.network.connections.is_per_request {
+        if role == MessageRole::Request && self.setup.network.connections.is_per_request {
             id = self.open_for_request(id);
         }
         let connection = self.tcp_connections.get(id);
@@ -138,7 +138,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 
     fn log_packet(&mut self, id: ConnectionId, direction: Direction, packet: u16, step: MessageStep) {
-        if self.run.event_filter.is_some() {
+        if self.setup.event_filter.is_some() {
             let connection = self.tcp_connections.get(id);
             let channel = connection.key.channel;
             let messages: Vec<_> = connection

@@ -140,7 +140,7 @@ fn simulate_topology<T: Topology>(
         max_latency: Span::LONGEST,
         verdict,
     };
-    let run = Run {
+    let run = RunSetup {
         cluster: Cluster::monitored(2, 1),
         network: &Network::uniform(LinkModel::lossless(&TWO_SECONDS)),
         faults: fault_events,

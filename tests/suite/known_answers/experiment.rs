@@ -3,7 +3,7 @@
 use std::fmt;
 use std::path::Path;
 
-use hbsim::internals::{Document, RunControl, RunRecord, Scenario, ScenarioRunner};
+use hbsim::internals::{Document, RunControl, RunRecord, Scenario, run_alone};
 
 /// A distribution of latencies or pauses, in seconds.
 #[derive(Clone, Copy, Debug)]
@@ -83,8 +83,10 @@ pub(super) fn read(text: &str) -> Scenario {
 
 /// Runs all runs on one thread, because tests run in parallel.
 pub(super) fn simulate(scenario: &Scenario) -> Vec<RunRecord> {
-    let (runner, control) = (ScenarioRunner { scenario, by_second: false }, RunControl::default());
-    (0..scenario.replications).map(|number| runner.run(number, &control).expect("nothing stops it")).collect()
+    let control = RunControl::default();
+    (0..scenario.replications)
+        .map(|number| run_alone(scenario, number, &control).expect("nothing stops it"))
+        .collect()
 }
 
 /// Seconds as a duration in a scenario file.

@@ -3,7 +3,7 @@
 //! An observer declares a member dead one timeout after it received its last heartbeat. So the time of the
 //! verdict less the timeout shows when that heartbeat arrived: at half of the observers and at all.
 
-use hbsim::internals::{Document, FileLoader, RunControl, RunRecord, Scenario, ScenarioRunner};
+use hbsim::internals::{Document, FileLoader, RunControl, RunRecord, Scenario, run_alone};
 
 use super::answer_table::AnswerTable;
 use super::calculations::gossip_reference::Gossip;
@@ -114,8 +114,7 @@ fn crashes_are_detected_as_fast_after_many_rounds() {
         );
         let document = Document::parse("long.toml", &text).expect("it is TOML");
         let scenario = Scenario::read(&document, FileLoader::default()).expect("it is valid");
-        let runner = ScenarioRunner { scenario: &scenario, by_second: false };
-        let run = runner.run(0, &RunControl::default()).expect("nothing stops it");
+        let run = run_alone(&scenario, 0, &RunControl::default()).expect("nothing stops it");
         let times = super::experiment::detection_times(std::slice::from_ref(&run));
         assert!(
             times.len() == 2 && times.iter().all(|time| (4.0..5.1).contains(time)),

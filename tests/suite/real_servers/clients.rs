@@ -1,7 +1,7 @@
 //! What real clients saw, compared with `[clients]` of the presets.
 
 use hbsim::Time;
-use hbsim::internals::{ClientOutcome, RunControl, RunRecord, ScenarioRunner, Status};
+use hbsim::internals::{ClientOutcome, RunControl, RunRecord, Status, run_alone, run_in_detail};
 
 use super::{Experiment, Sample, experiments, file, presets, samples_of};
 use crate::golden;
@@ -20,8 +20,7 @@ fn mean(values: impl IntoIterator<Item = f64>) -> Option<f64> {
 impl Experiment<'_> {
     fn clients(&self, changes: &[String]) -> Vec<ClientOutcome> {
         let scenario = self.scenario(changes);
-        let runner = ScenarioRunner { scenario: &scenario, by_second: false };
-        let run = |run| runner.run(run, &RunControl::default()).as_ref().map(RunRecord::clients);
+        let run = |run| run_alone(&scenario, run, &RunControl::default()).as_ref().map(RunRecord::clients);
         (0..RUNS).map(|number| run(number).expect("nothing stops it")).collect()
     }
 
@@ -51,9 +50,8 @@ impl Experiment<'_> {
         let is_lasting_outage = self.samples[0].fault == "outage" && self.samples[0].length_s == 0.0;
         let partition = "faults=[{kind='partition',isolate='leader',at={between=['35s','45s']}}]".to_owned();
         let scenario = self.scenario(&Vec::from_iter(is_lasting_outage.then_some(partition)));
-        let runner = ScenarioRunner { scenario: &scenario, by_second: false };
         let stop = |run| {
-            let history = runner.simulate(run, None, &RunControl::default())?.history?;
+            let history = run_in_detail(&scenario, run, None, &RunControl::default())?.history?;
             let is_fault = |status: &Status| matches!(status, Status::CutOff | Status::Paused(_));
             let (periods, (_, fault)) = history
                 .nodes()

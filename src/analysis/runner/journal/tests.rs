@@ -4,7 +4,7 @@ use std::fs;
 use std::sync::OnceLock;
 
 use super::*;
-use crate::analysis::single_run::ScenarioRunner;
+use crate::analysis::single_run::run_together;
 use crate::base::config::{Document, InputFiles};
 use crate::base::error::ErrorKind;
 use crate::commands::{Experiment, Request, ScenarioInput};
@@ -31,8 +31,8 @@ fn scenario() -> Scenario {
 
 /// Simulates some runs of a scenario, with all details.
 fn simulate(scenario: &Scenario, runs: u32) -> Vec<RunRecord> {
-    let simulation = ScenarioRunner { scenario, by_second: true };
-    (0..runs).map(|number| simulation.run(number, &RunControl::default()).expect("a record")).collect()
+    let run = |number| run_together(&[scenario], None, true, number, &RunControl::default());
+    (0..runs).flat_map(|number| run(number).expect("a record")).collect()
 }
 
 /// Six runs of a small scenario, not in order.

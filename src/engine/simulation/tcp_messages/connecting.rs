@@ -14,12 +14,12 @@ use crate::engine::simulation::state::SimulationState;
 impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     /// Whether a probe and its reply are themselves the handshake, as in a TCP health check.
     pub(super) fn probes_only_connect(&self) -> bool {
-        self.run.network.connections.is_per_request && self.properties.host_message.is_some()
+        self.setup.network.connections.is_per_request && self.properties.host_message.is_some()
     }
 
     /// Whether each heartbeat or probe over TCP waits for a handshake.
     pub(in crate::engine::simulation) fn requests_need_handshake(&self) -> bool {
-        self.run.network.connections.is_per_request && !self.probes_only_connect()
+        self.setup.network.connections.is_per_request && !self.probes_only_connect()
     }
 
     /// A new request ends the connection of the previous one.
@@ -33,7 +33,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 
     pub(super) fn reconnect(&mut self, id: ConnectionId) {
-        self.give_up_at(id, self.now + self.run.network.connections.connect_timeout);
+        self.give_up_at(id, self.now + self.setup.network.connections.connect_timeout);
         self.send_handshake(id, Direction::ToServer);
     }
 
@@ -59,7 +59,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     pub(super) fn plan_to_give_up(&mut self, id: ConnectionId) {
         let connection = self.tcp_connections.get(id);
         if let (None, Some(since)) = (connection.give_up_at, connection.stuck_since()) {
-            self.give_up_at(id, (since + self.run.network.connections.reconnect_after).max(self.now));
+            self.give_up_at(id, (since + self.setup.network.connections.reconnect_after).max(self.now));
         }
     }
 
@@ -73,7 +73,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         if connection.give_up_at.take_if(|time| *time <= self.now).is_none() {
             return; // This timer is outdated.
         }
-        let is_overdue = |since| since + self.run.network.connections.reconnect_after <= self.now;
+        let is_overdue = |since| since + self.setup.network.connections.reconnect_after <= self.now;
         if connection.phase == ConnectionPhase::Handshake || connection.stuck_since().is_some_and(is_overdue)
         {
             self.replace(id);
@@ -101,8 +101,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         client: NodeIndex,
         server: NodeIndex,
     ) -> Span {
-        let MinMax { min, max } = self.run.network.connections.reconnect_delay;
-        let source = self.run.random_streams.of(RandomPurpose::Reconnect);
+        let MinMax { min, max } = self.setup.network.connections.reconnect_delay;
+        let source = self.setup.random_streams.of(RandomPurpose::Reconnect);
         min + (max - min)
             .fraction(source.at(self.link(client, server).stream_id(), self.now.nanos()).fraction())
     }

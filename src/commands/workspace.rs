@@ -1,4 +1,5 @@
-//! Simulates the runs of an experiment that are not finished yet. All commands that need many runs use it.
+//! Where the runs of an experiment are kept, and where its tables go. All commands that need many runs ask it for them, and
+//! it has the missing ones simulated.
 
 use std::sync::Arc;
 
@@ -16,7 +17,7 @@ use crate::model::metrics::RunSink;
 use crate::model::scenario::Scenario;
 
 /// The runs of one experiment, and what to make of them. By default, everything stays in memory.
-pub(crate) struct Execution {
+pub(crate) struct Workspace {
     pub session: Session,
     pub control: RunControl,
     /// The finished runs.
@@ -56,9 +57,9 @@ pub(crate) enum Detail {
     Everything,
 }
 
-impl Execution {
-    pub(crate) fn new(session: &Session) -> Execution {
-        Execution {
+impl Workspace {
+    pub(crate) fn new(session: &Session) -> Workspace {
+        Workspace {
             session: session.clone(),
             control: session.control(),
             journal: Journal::in_memory(),
