@@ -8,10 +8,13 @@
 //! Where all members watch each other, a `WatchedSubject` per pair would need too much memory. There, each
 //! observer has a compact table, and only suspected and dead subjects have a `WatchedSubject`.
 
-mod channels_and_clocks;
+mod channels;
+mod clocks;
+mod closed_connections;
 mod deadlines;
 mod evidence;
 mod missing_messages;
+mod pause_guard;
 mod policy;
 mod quiet_pairs;
 mod rate_limit;
@@ -28,9 +31,12 @@ use super::protocol::cluster::{Cluster, NodeId, Pair};
 use super::protocol::{Detector, HeartbeatArrival, Opinion, Properties};
 use super::rng::{RandomPurpose, RandomStreams};
 use crate::base::units::time::{Span, Time};
-use channels_and_clocks::ChannelsAndClocks;
+use channels::Channels;
+use clocks::Clocks;
+use closed_connections::ClosedConnections;
 pub(crate) use missing_messages::DropReason;
 use missing_messages::MissingMessageLog;
+use pause_guard::PauseGuards;
 pub(crate) use policy::{AtDeadline, CheckSchedule, HeartbeatTimestamp, MonitoringPolicy, grid_at_or_after};
 pub(crate) use quiet_pairs::QuietPair;
 use rate_limit::VerdictQueues;
@@ -82,7 +88,11 @@ pub(crate) struct FailureDetector<D: Detector> {
     /// When each observer's scans begin. Empty unless deadlines are checked by scans.
     scan_phases: Vec<Span>,
     missing_messages: MissingMessageLog,
-    adjustments: ChannelsAndClocks<D::History>,
+    /// `None` if heartbeats travel over one channel.
+    channels: Option<Channels<D::History>>,
+    clocks: Clocks,
+    pause_guards: PauseGuards,
+    closed_connections: ClosedConnections,
     /// The active network partitions.
     pub(super) partitions: Partitions,
     random_streams: RandomStreams,
@@ -166,7 +176,10 @@ impl<D: Detector> FailureDetector<D> {
                 pair_count,
             ),
             partitions: Partitions::default(),
-            adjustments: ChannelsAndClocks::new(policy, channels, pair_count),
+            channels: Channels::new(&policy.detector, channels, pair_count),
+            clocks: Clocks::new(policy.at_deadline),
+            pause_guards: PauseGuards::default(),
+            closed_connections: ClosedConnections::default(),
             watched_pairs,
             random_streams,
             event_log: None,
@@ -217,7 +230,7 @@ impl<D: Detector> FailureDetector<D> {
         generation: u32,
         now: Time,
     ) {
-        self.adjustments.clear_guard(observer);
+        self.pause_guards.clear(observer);
         let CheckSchedule::Scan { interval, phase } = self.policy.check else { return };
         let offset = phase.unwrap_or_else(|| {
             let stream_id = node_order.random_stream_id(observer);
@@ -278,7 +291,9 @@ impl<D: Detector> FailureDetector<D> {
         let was_watched = self.subjects[slot].is_watched;
         self.update_verdict_queue((pair.observer, ids.subject), slot, true, now);
         self.subjects[slot] = WatchedSubject::watched_since(&self.policy.detector, now);
-        self.adjustments.start(&self.policy.detector, slot, now);
+        if let Some(channels) = &mut self.channels {
+            channels.start(&self.policy.detector, slot, now);
+        }
         if !was_watched {
             self.scorer.watched(ids.subject, now);
         }
@@ -335,7 +350,7 @@ impl<D: Detector> FailureDetector<D> {
         if self.expiry_is_final && self.awaits_verdict(pair, slot, now) {
             return None;
         }
-        if self.adjustments.has_channels() {
+        if self.channels.is_some() {
             return self.heartbeat_received_on_channel(
                 node_order,
                 pair,
@@ -351,8 +366,7 @@ impl<D: Detector> FailureDetector<D> {
     #[cold]
     fn awaits_verdict(&self, pair: IndexPair, slot: usize, now: Time) -> bool {
         let WatchedSubject { history, opinion, .. } = &self.subjects[slot];
-        *opinion != Opinion::Dead
-            && now > Self::deadline(&self.policy, &self.adjustments, pair, Some(slot), history)
+        *opinion != Opinion::Dead && now > self.deadline(pair, Some(slot), history)
     }
 
     /// A heartbeat has arrived on one of several channels.
@@ -369,7 +383,7 @@ impl<D: Detector> FailureDetector<D> {
         let arrival = HeartbeatArrival { sent, arrived: now, counts_from, exchange_started };
         let policy = &self.policy;
         let last_started = self.scorer.last_started(node_order.node_at(pair.subject));
-        if !self.adjustments.heartbeat_received(
+        if !self.channels.as_mut()?.heartbeat_received(
             &policy.detector,
             (slot, channel),
             (policy.counts_late_heartbeats, last_started),
@@ -407,7 +421,7 @@ impl<D: Detector> FailureDetector<D> {
         };
         let subject = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
         if subject.has_heartbeat && sent <= subject.newest_sent {
-            if !counts_late_heartbeats || self.adjustments.closed_since(pair, sent) {
+            if !counts_late_heartbeats || self.closed_connections.closed_since(pair, sent) {
                 return None;
             }
         } else {
@@ -488,17 +502,35 @@ impl<D: Detector> FailureDetector<D> {
 
     /// The last moment at which the subject is still trusted if no further heartbeat arrives.
     #[inline(always)]
-    fn deadline(
-        policy: &MonitoringPolicy<D>,
-        adjustments: &ChannelsAndClocks<D::History>,
-        pair: IndexPair,
-        slot: Option<usize>,
-        history: &D::History,
-    ) -> Time {
-        if adjustments.is_plain() {
-            return policy.detector.deadline(history);
+    fn deadline(&self, pair: IndexPair, slot: Option<usize>, history: &D::History) -> Time {
+        if self.clocks.are_plain() && self.channels.is_none() {
+            return self.policy.detector.deadline(history);
         }
-        adjustments.deadline(&policy.detector, pair.observer, slot, history)
+        self.adjusted_deadline(pair.observer, slot, history)
+    }
+
+    /// The deadline by the clock of the observer. With several channels, their histories replace `history`.
+    #[cold]
+    fn adjusted_deadline(&self, observer: NodeIndex, slot: Option<usize>, history: &D::History) -> Time {
+        let detector = self.clocks.adjusted(&self.policy.detector, observer);
+        match self.channels.as_ref().zip(slot) {
+            Some((channels, slot)) => channels.deadline(&detector, slot),
+            None => detector.deadline(history),
+        }
+    }
+
+    /// Since when too few of several channels have had a heartbeat. `None` if there is one channel.
+    fn channels_silent_from(&self, slot: Option<usize>) -> Option<Time> {
+        Some(self.channels.as_ref()?.silent_from(slot?))
+    }
+
+    /// The state of a pair, for reading. See [`Self::subject_mut`].
+    #[inline]
+    fn subject(&self, pair: IndexPair, slot: Option<usize>) -> &WatchedSubject<D::History> {
+        match slot {
+            Some(slot) => &self.subjects[slot],
+            None => self.tables.untrusted_subject(pair),
+        }
     }
 
     /// The state of a pair: in its slot or, without a slot, among the untrusted subjects of a table.
@@ -511,7 +543,7 @@ impl<D: Detector> FailureDetector<D> {
     ) -> &'w mut WatchedSubject<D::History> {
         match slot {
             Some(slot) => &mut subjects[slot],
-            None => tables.untrusted_subject(pair),
+            None => tables.untrusted_subject_mut(pair),
         }
     }
 }

@@ -24,9 +24,11 @@ impl<D: Detector> FailureDetector<D> {
             return None;
         }
         subject.next_check = Time::NEVER;
+        let subject = self.subject(pair, slot);
         let opinion = subject.opinion;
-        let deadline = Self::deadline(&self.policy, &self.adjustments, pair, slot, &subject.history);
-        let is_closed = opinion == Opinion::Trusted && self.adjustments.is_closed(pair, subject.newest_sent);
+        let deadline = self.deadline(pair, slot, &subject.history);
+        let is_closed =
+            opinion == Opinion::Trusted && self.closed_connections.is_closed(pair, subject.newest_sent);
         let is_overdue = match self.policy.check {
             CheckSchedule::Grid(_) => now >= self.first_check_after(pair.observer, deadline),
             CheckSchedule::Timer | CheckSchedule::Scan { .. } => now > deadline,
@@ -34,7 +36,7 @@ impl<D: Detector> FailureDetector<D> {
         let is_due = opinion == Opinion::Suspected || is_overdue || is_closed;
         if is_due
             && opinion != Opinion::Dead
-            && let Some(until) = self.adjustments.guarded_until(pair.observer, now)
+            && let Some(until) = self.pause_guards.active_until(pair.observer, now)
         {
             Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot).next_check = until;
             return Some(until);
@@ -73,12 +75,12 @@ impl<D: Detector> FailureDetector<D> {
         let mut due = Vec::new();
         for (slot, subject) in in_slots.chain(in_table) {
             let pair = IndexPair { observer, subject };
-            let watched = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
+            let watched = self.subject(pair, slot);
             // A suspicion is confirmed by a timer, not by a scan.
             let is_scanned = missed_scan && watched.is_watched && watched.opinion != Opinion::Suspected;
-            if is_scanned
-                && now > Self::deadline(&self.policy, &self.adjustments, pair, slot, &watched.history)
-            {
+            let is_overdue = is_scanned && now > self.deadline(pair, slot, &watched.history);
+            let watched = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
+            if is_overdue {
                 watched.next_check = now;
             }
             if watched.next_check <= now {
@@ -120,8 +122,8 @@ impl<D: Detector> FailureDetector<D> {
             return;
         }
         let ids = pair.ids(node_order);
-        let newest_sent = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot).newest_sent;
-        let silence = if self.adjustments.is_closed(pair, newest_sent) {
+        let newest_sent = self.subject(pair, slot).newest_sent;
+        let silence = if self.closed_connections.is_closed(pair, newest_sent) {
             self.log(now, Event::ConnectionClosed(ids));
             None
         } else {
@@ -148,12 +150,11 @@ impl<D: Detector> FailureDetector<D> {
 
     /// The present silence of a subject.
     #[cold]
-    fn silence(&mut self, pair: IndexPair, slot: Option<usize>) -> Silence {
-        let FailureDetector { subjects, tables, policy, adjustments, .. } = self;
-        let WatchedSubject { history, .. } = Self::subject_mut(subjects, tables, pair, slot);
-        // With several channels, the time depends on all of them.
-        let since = adjustments.silent_from(slot).unwrap_or_else(|| policy.detector.silent_since(history));
-        Silence { since, deadline: Self::deadline(policy, adjustments, pair, slot, history) }
+    fn silence(&self, pair: IndexPair, slot: Option<usize>) -> Silence {
+        let WatchedSubject { history, .. } = self.subject(pair, slot);
+        let since =
+            self.channels_silent_from(slot).unwrap_or_else(|| self.policy.detector.silent_since(history));
+        Silence { since, deadline: self.deadline(pair, slot, history) }
     }
 
     /// The connection to a subject that crashed at `crashed` was closed: the subject is suspected before its
@@ -179,10 +180,10 @@ impl<D: Detector> FailureDetector<D> {
             return None;
         }
         // Heartbeats from before the crash may still arrive. They do not count any more.
-        let guarded_until = self.adjustments.guarded_until(pair.observer, now);
+        let guarded_until = self.pause_guards.active_until(pair.observer, now);
         (subject.newest_sent, subject.has_heartbeat) = (crashed, true);
         subject.next_check = guarded_until.unwrap_or(Time::NEVER);
-        self.adjustments.connection_closed(pair, crashed);
+        self.closed_connections.insert(pair, crashed);
         guarded_until.or_else(|| self.suspect(node_order, pair, Some(slot), now))
     }
 
@@ -213,8 +214,8 @@ impl<D: Detector> FailureDetector<D> {
     /// one.
     #[inline(always)]
     pub(super) fn schedule_check(&mut self, pair: IndexPair, slot: Option<usize>, now: Time) -> Option<Time> {
-        let subject = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
-        let deadline = Self::deadline(&self.policy, &self.adjustments, pair, slot, &subject.history);
+        let subject = self.subject(pair, slot);
+        let deadline = self.deadline(pair, slot, &subject.history);
         if deadline.just_after() >= subject.next_check {
             return None; // The usual case after a heartbeat.
         }

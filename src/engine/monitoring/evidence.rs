@@ -44,7 +44,7 @@ impl<D: Detector> FailureDetector<D> {
     ) {
         let slot_and_silence = |observer, subject| {
             let slot = self.watched_pairs.slot(node_order, observer, subject)?;
-            let silent_from = self.adjustments.silent_from(Some(slot));
+            let silent_from = self.channels_silent_from(Some(slot));
             Some((slot, silent_from.unwrap_or_else(|| self.subjects[slot].silent_from())))
         };
         // A message from the observer matters only if the subject answers requests.
@@ -61,15 +61,14 @@ impl<D: Detector> FailureDetector<D> {
 
     /// The evidence for a decision of the detector.
     pub(super) fn evidence_of_silence(
-        &mut self,
+        &self,
         node_order: &NodeOrder,
         pair: IndexPair,
         slot: Option<usize>,
     ) -> SilenceEvidence {
-        let adjustments = &self.adjustments;
-        let subject = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
+        let subject = self.subject(pair, slot);
         let last_heartbeat = subject.has_heartbeat.then_some(subject.newest_sent);
-        let silent_from = adjustments.silent_from(slot).unwrap_or_else(|| subject.silent_from());
+        let silent_from = self.channels_silent_from(slot).unwrap_or_else(|| subject.silent_from());
         self.evidence_from(node_order, pair, slot, (last_heartbeat, silent_from))
     }
 

@@ -34,8 +34,8 @@ impl<D: Detector> FailureDetector<D> {
                 is_up
                     && subject.has_heartbeat
                     && (last_started..now).contains(&subject.newest_sent)
-                    && !self.adjustments.is_closed(pair, subject.newest_sent)
-                    && self.adjustments.guarded_until(pair.observer, now).is_none()
+                    && !self.closed_connections.is_closed(pair, subject.newest_sent)
+                    && self.pause_guards.active_until(pair.observer, now).is_none()
             }
         };
         is_settled.then_some(QuietPair { pair, slot })

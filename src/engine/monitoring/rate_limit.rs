@@ -181,7 +181,7 @@ impl<D: Detector> FailureDetector<D> {
             return;
         };
         let queue = &mut by_observer[observer.as_usize()];
-        let guarded_until = self.adjustments.guarded_until(observer, now).unwrap_or(now);
+        let guarded_until = self.pause_guards.active_until(observer, now).unwrap_or(now);
         let time = queue.earliest_verdict(limit).max(guarded_until);
         if !queue.waiting.is_empty() && time < queue.next_verdict.min(Time::AFTER_ANY_RUN) {
             queue.next_verdict = time;
@@ -194,7 +194,7 @@ impl<D: Detector> FailureDetector<D> {
         if self.next_verdict(observer).is_none_or(|time| time > now) {
             return; // Replaced by another call.
         }
-        let is_guarded = self.adjustments.guarded_until(observer, now).is_some();
+        let is_guarded = self.pause_guards.active_until(observer, now).is_some();
         loop {
             let Some(VerdictQueues { limit, by_observer }) = self.verdict_queues.as_deref_mut() else {
                 return;

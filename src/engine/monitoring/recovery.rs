@@ -24,12 +24,11 @@ impl<D: Detector> FailureDetector<D> {
         slot: Option<usize>,
         (sent, now): (Time, Time),
     ) -> Option<Time> {
-        let subject = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
-        let opinion = subject.opinion;
+        let opinion = self.subject(pair, slot).opinion;
         if opinion == Opinion::Dead {
             self.scorer.heartbeat_from_dead(pair.ids(node_order), sent, now);
         }
-        if now > Self::deadline(&self.policy, &self.adjustments, pair, slot, &subject.history) {
+        if now > self.deadline(pair, slot, &self.subject(pair, slot).history) {
             return None; // The heartbeat is so old that its deadline has passed.
         }
         self.log(now, Event::HeartbeatReceived { pair: pair.ids(node_order), sent });

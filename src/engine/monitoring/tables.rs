@@ -56,7 +56,12 @@ impl<M> HeartbeatTables<M> {
     }
 
     /// The state of a suspected or dead subject.
-    pub(super) fn untrusted_subject(&mut self, pair: IndexPair) -> &mut WatchedSubject<M> {
+    pub(super) fn untrusted_subject(&self, pair: IndexPair) -> &WatchedSubject<M> {
+        &self.tables[pair.observer.as_usize()].untrusted_states[&pair.subject].0
+    }
+
+    /// The same, to change it.
+    pub(super) fn untrusted_subject_mut(&mut self, pair: IndexPair) -> &mut WatchedSubject<M> {
         &mut self.untrusted_entry(pair).0
     }
 
@@ -143,7 +148,7 @@ impl<D: Detector> FailureDetector<D> {
         }
         let counts_from = self.counts_from(observer, sent, now);
         let arrival = HeartbeatArrival { sent, arrived: now, counts_from, exchange_started: sent };
-        let adjusted_detector = self.adjustments.adjusted(&self.policy.detector, observer);
+        let adjusted_detector = self.clocks.adjusted(&self.policy.detector, observer);
         let table = self.tables.tables.get_mut(observer.as_usize())?;
         if adjusted_detector.resets_after_restart() {
             let followed = &self.scorer.followed;
@@ -234,12 +239,12 @@ impl<D: Detector> FailureDetector<D> {
             return None;
         }
         table.next_check = Time::NEVER;
-        let adjusted_detector = self.adjustments.adjusted(&self.policy.detector, observer);
+        let adjusted_detector = self.clocks.adjusted(&self.policy.detector, observer);
         let earliest = table.row.earliest_deadline(&adjusted_detector)?;
         if earliest >= now {
             return self.schedule_table_check(observer, earliest, now); // No deadline has passed yet.
         }
-        if let Some(until) = self.adjustments.guarded_until(observer, now) {
+        if let Some(until) = self.pause_guards.active_until(observer, now) {
             table.next_check = until;
             return Some(until);
         }
@@ -279,7 +284,7 @@ impl<D: Detector> FailureDetector<D> {
 
     /// Schedules a table check for when the earliest deadline has passed.
     fn schedule_earliest_table_check(&mut self, observer: NodeIndex, now: Time) -> Option<Time> {
-        let adjusted_detector = self.adjustments.adjusted(&self.policy.detector, observer);
+        let adjusted_detector = self.clocks.adjusted(&self.policy.detector, observer);
         let earliest = self.tables.tables[observer.as_usize()].row.earliest_deadline(&adjusted_detector)?;
         self.schedule_table_check(observer, earliest, now)
     }
