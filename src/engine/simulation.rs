@@ -50,7 +50,7 @@ use paused_nodes::TimerPosition;
 use periodic_timers::PeriodicTimers;
 pub(crate) use restarts::RestartPolicy;
 use restarts::RestartStep;
-use state::SimulationState;
+use state::{Counters, SimulationState};
 use tcp_messages::TcpEvent;
 
 /// Everything that determines a run, except the topology and the detectors. Equal runs have equal results on every
@@ -268,7 +268,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let nodes = (0..setup.cluster.nodes())
             .map(|node_index| state.start_node(topology, NodeIndex(node_index)))
             .collect();
-        state.periodic_timers.start();
+        state.agenda.periodic_timers.start();
         EventLoop { topology, nodes, state }
     }
 
@@ -279,12 +279,12 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let mut next_fault = fault_events.next();
         loop {
             let fault_time = next_fault.map_or(Time::NEVER, |(time, _)| *time);
-            let timer_time = self.state.periodic_timers.next_time();
+            let timer_time = self.state.agenda.periodic_timers.next_time();
             let next_time = fault_time.min(timer_time);
             // An event in the queue must wait if a fault or a periodic timer is due at the same time.
             // Events from the queue never change `next_time`.
             while let Some((now, event)) = self.state.next_before(next_time) {
-                if self.state.queue.has_more_at(now) {
+                if self.state.agenda.queue.has_more_at(now) {
                     self.handle_simultaneous(now, event, &mut reported, control)?;
                 } else {
                     self.state.advance(now);
@@ -295,13 +295,13 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 self.report_progress(&mut reported, control)?;
             }
             if next_time > self.state.setup.end {
-                reported.update(self.state.events, 1.0, control);
+                reported.update(self.state.counters.events, 1.0, control);
                 return Some(());
             } else if let Some((_, fault_event)) = next_fault.filter(|_| fault_time <= timer_time) {
                 self.state.advance(next_time);
                 self.apply_fault_event(fault_event);
                 next_fault = fault_events.next();
-            } else if let Some((node_index, timer)) = self.state.periodic_timers.next_timer() {
+            } else if let Some((node_index, timer)) = self.state.agenda.periodic_timers.next_timer() {
                 self.state.advance(next_time);
                 self.ring_timer_expired(node_index, timer);
             }
@@ -333,10 +333,10 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     /// Reports the progress from time to time. Returns `None` if the run must stop.
     #[inline(always)]
     fn report_progress(&self, reported: &mut Reported, control: &RunControl) -> Option<()> {
-        if self.state.events - reported.events < EVENTS_BETWEEN_REPORTS {
+        if self.state.counters.events - reported.events < EVENTS_BETWEEN_REPORTS {
             return Some(());
         }
-        reported.update(self.state.events, self.state.share_done(), control);
+        reported.update(self.state.counters.events, self.state.share_done(), control);
         (!control.must_stop()).then_some(())
     }
 
@@ -404,7 +404,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let has_news = |detector: &FailureDetector<D>| {
             !detector.notifications.is_empty() || detector.scorer.has_new_verdicts()
         };
-        if self.state.can_have_notifications && self.state.detectors.iter().any(has_news) {
+        if self.state.shortcuts.can_have_notifications && self.state.detectors.iter().any(has_news) {
             for detector in 0..self.state.detectors.len() {
                 self.handle_notifications_of(detector);
             }
@@ -448,7 +448,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     /// A periodic timer expires that is not in the ring.
     fn periodic_timer_expired(&mut self, number: u32) {
         let state = &mut self.state;
-        let periodic_timer = state.periodic_timers.separate_timer(number);
+        let periodic_timer = state.agenda.periodic_timers.separate_timer(number);
         let node_state = &state.node_states[periodic_timer.node_index.as_usize()];
         if node_state.is_unimpaired_in(periodic_timer.generation) {
             state.schedule(state.now + periodic_timer.interval, ScheduledEvent::PeriodicTimer(number));
@@ -458,7 +458,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             state.schedule(state.now + interval, ScheduledEvent::PeriodicTimer(number));
             self.expire_or_delay_periodic_timer(periodic_timer, TimerPosition::Separate(number));
         } else {
-            state.periodic_timers.remove_separate(number);
+            state.agenda.periodic_timers.remove_separate(number);
         }
     }
 
@@ -471,7 +471,9 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
 
     #[inline(always)]
     fn message_arrived(&mut self, channel: u8, in_flight: InFlight<T::Message>) {
-        if self.state.node_states[in_flight.to.as_usize()].is_unimpaired() && self.state.delivers_directly {
+        if self.state.node_states[in_flight.to.as_usize()].is_unimpaired()
+            && self.state.shortcuts.delivers_directly
+        {
             self.process_message(channel, in_flight);
         } else {
             self.message_arrived_with_faults(channel, in_flight);
@@ -485,14 +487,14 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let InFlight { sent: PackedTime(sent), from, to, message } = in_flight;
         if state.now >= state.setup.count_from {
             state.count_load(to, &[state.now], 1);
-            state.traffic.delivered[T::message_kind(&message)] += 1;
+            state.counters.traffic.delivered[T::message_kind(&message)] += 1;
         }
         let payload_id = T::payload_of(&message);
         let sender = (state.node_order.node_at(from), from);
         let mut context = NodeContext { sender, channel, ..state.node_context(to) };
         self.topology.on_message(&mut self.nodes[to.as_usize()], &mut context, sender.0, sent, message);
         if let Some(payload_id) = payload_id {
-            self.state.payloads.release(payload_id);
+            self.state.transit.payloads.release(payload_id);
         }
         self.notify_observers();
     }
@@ -541,17 +543,17 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     fn finish(self) -> Vec<EngineOutput> {
         let mut state = self.state;
         for node_state in &state.node_states {
-            let traffic = &mut state.traffic;
+            let traffic = &mut state.counters.traffic;
             traffic.handled_messages += node_state.message_count;
             traffic.busiest_node_messages = traffic.busiest_node_messages.max(node_state.message_count);
         }
-        state.traffic.busiest_second_messages = u64::from(state.peak_load.peak);
+        state.counters.traffic.busiest_second_messages = u64::from(state.counters.peak_load.peak);
         let counted_messages = state.counted_messages();
         state.sum_wait_times();
         let crashed_nodes = state.detectors[0].scorer.open_crashes();
         let observers_by_node: Vec<Vec<NodeId>> =
             crashed_nodes.into_iter().map(|node| state.observers_of(node)).collect();
-        let SimulationState { detectors, traffic, events, setup, .. } = state;
+        let SimulationState { detectors, counters: Counters { traffic, events, .. }, setup, .. } = state;
         let result = |mut detector: FailureDetector<D>| {
             let history = detector.scorer.history.take();
             let event_log = detector.event_log.map_or_else(RecordedEvents::default, |log| log.finish());

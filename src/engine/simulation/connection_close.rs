@@ -55,12 +55,13 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     pub(super) fn close_connection(&mut self, close: ConnectionClose) {
         let ConnectionClose { pair: IndexPair { observer, subject }, previous_attempts, .. } = close;
         let nodes = [subject, observer].map(|node_index| self.node_order.node_at(node_index));
-        let Transport::Tcp { rto } = self.network.transport(nodes, 0) else { return };
+        let Transport::Tcp { rto } = self.transit.network.transport(nodes, 0) else { return };
         let message_key = MessageKey { time: self.now, kind: CLOSE_KIND, position: 0 };
         let link = self.link(subject, observer);
         let delivery = match self.partitions().blocks(nodes[0], nodes[1]) {
             true => Delivery::Lost,
             false => self
+                .transit
                 .network
                 .attempt(SendAttempt { ends: nodes, link, channel: 0, previous_attempts }, message_key),
         };
@@ -99,7 +100,7 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         let [subject, observer] =
             [pair.subject, pair.observer].map(|node_index| state.node_order.node_at(node_index));
         if !close.has_arrived && state.partitions().blocks(subject, observer) {
-            if let Transport::Tcp { rto } = state.network.transport([subject, observer], 0) {
+            if let Transport::Tcp { rto } = state.transit.network.transport([subject, observer], 0) {
                 state.retry_close(close, rto);
             }
             return;

@@ -13,7 +13,7 @@
 mod interference;
 mod stretch;
 
-use super::state::SimulationState;
+use super::state::{Shortcuts, SimulationState};
 use super::{EventLoop, EventOf, RunSetup, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
 use crate::engine::monitoring::{FailureDetector, IndexPair};
@@ -92,7 +92,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     #[inline(always)]
     pub(super) fn try_fast_path(&mut self, event: &EventOf<T>) -> bool {
         matches!(event, ScheduledEvent::Timer { .. } | ScheduledEvent::PeriodicTimer(_))
-            && self.state.fast_path.is_some()
+            && self.state.shortcuts.fast_path.is_some()
             && self.skip_timer(*event).is_some()
     }
 
@@ -101,7 +101,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let (sender, generation, timer) = match event {
             ScheduledEvent::Timer { node_index, generation, timer } => (node_index, generation, timer),
             ScheduledEvent::PeriodicTimer(number) => {
-                let periodic = self.state.periodic_timers.separate_timer(number);
+                let periodic = self.state.agenda.periodic_timers.separate_timer(number);
                 (periodic.node_index, periodic.generation, periodic.timer)
             }
             _ => return None,
@@ -115,9 +115,9 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         if let ScheduledEvent::PeriodicTimer(_) = event {
             exchange.due = self.state.now;
         }
-        let mut fast_path = self.state.fast_path.take()?;
+        let mut fast_path = self.state.shortcuts.fast_path.take()?;
         let next = self.count_with_backoff(&mut fast_path, sender, exchange);
-        self.state.fast_path = Some(fast_path);
+        self.state.shortcuts.fast_path = Some(fast_path);
         let RoundStart { time, due } = next?;
         if let ScheduledEvent::Timer { timer, .. } = &mut event {
             *timer = self.topology.postpone(&mut self.nodes[sender.as_usize()], *timer, due);
@@ -128,7 +128,14 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
 
     /// Asks the topology which exchange a timer starts.
     fn exchange(&mut self, sender: NodeIndex, timer: T::Timer) -> Option<Exchange> {
-        let SimulationState { fast_path, node_order, node_states, setup, now, .. } = &mut self.state;
+        let SimulationState {
+            shortcuts: Shortcuts { fast_path, .. },
+            node_order,
+            node_states,
+            setup,
+            now,
+            ..
+        } = &mut self.state;
         let state_of = |node| {
             let index = node_order.index_of(node).as_usize();
             node_states[index].is_up().then(|| &self.nodes[index])
@@ -156,7 +163,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let is_worth_trying = uncounted < RETRY_EVERY / 4 || uncounted.is_multiple_of(RETRY_EVERY);
         let next = is_worth_trying.then(|| self.count_stretch(fast_path, sender, exchange)).flatten();
         let worthwhile = (self.state.now + exchange.period.interval.times(4))
-            .min(self.state.peak_load.horizon(self.state.now));
+            .min(self.state.counters.peak_load.horizon(self.state.now));
         let is_long = next.is_some_and(|next| next.time >= worthwhile);
         fast_path.uncounted_rounds[member.as_usize()] = if is_long { 0 } else { uncounted.wrapping_add(1) };
         next
@@ -180,7 +187,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             }
             let messages = self.state.count_messages(sender, &exchange, links, rounds);
             fast_path.messages += messages;
-            self.state.events += messages;
+            self.state.counters.events += messages;
             let receivers = links.iter().filter(|link| link.is_up && exchange.protocol_timeout.is_some());
             for node in receivers.map(|link| link.receiver).chain([sender]) {
                 let mut context = self.state.node_context(node);
@@ -210,7 +217,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     /// Remembers that the event queue contains a message until `time`.
     #[inline(always)]
     pub(super) fn note_in_flight(&mut self, from: NodeIndex, to: NodeIndex, time: Time) {
-        if let Some(fast_path) = &mut self.fast_path {
+        if let Some(fast_path) = &mut self.shortcuts.fast_path {
             let sent = &mut fast_path.in_flight[from.as_usize()].sent;
             *sent = time.max(*sent);
             let received = &mut fast_path.in_flight[to.as_usize()].received;
@@ -236,7 +243,8 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     ) -> Option<Stretch> {
         let now = self.now;
         let end = if self.is_measuring() { self.setup.end.just_after() } else { self.setup.count_from };
-        let mut until = end.min(self.peak_load.horizon(now)).min(fast_path.fault_times.next(sender, now));
+        let mut until =
+            end.min(self.counters.peak_load.horizon(now)).min(fast_path.fault_times.next(sender, now));
         let no_deadline = RoundDeadline { first: Time::NEVER, after_previous: Span::LONGEST };
         let mut deadline = exchange.protocol_timeout.unwrap_or(no_deadline);
         deadline.after_previous =
@@ -332,7 +340,8 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     }
 
     fn uses_tcp(&self, from: NodeIndex, to: NodeIndex) -> bool {
-        self.network.transport([from, to].map(|node| self.node_order.node_at(node)), 0) != Transport::Udp
+        self.transit.network.transport([from, to].map(|node| self.node_order.node_at(node)), 0)
+            != Transport::Udp
     }
 
     fn stable_link(
@@ -347,7 +356,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         if self.partitions().blocks(ends[0], ends[1]) || blocks_acknowledgements {
             return None;
         }
-        self.network.stable_link(ends, self.link(from, to), kind, position)
+        self.transit.network.stable_link(ends, self.link(from, to), kind, position)
     }
 
     /// Adds the messages of these rounds to the statistics. Returns how many there are.
@@ -362,16 +371,16 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         if self.is_measuring() {
             self.count_load(sender, &rounds.sent, links.len() as u32);
             for (link, times) in links.iter().zip(&rounds.receivers) {
-                self.traffic.count_sent(exchange.kind, bytes + exchange.extra_bytes, &rounds.sent);
+                self.counters.traffic.count_sent(exchange.kind, bytes + exchange.extra_bytes, &rounds.sent);
                 if !link.is_up {
-                    self.traffic.lost[exchange.kind] += count;
+                    self.counters.traffic.lost[exchange.kind] += count;
                     continue;
                 }
-                self.traffic.delivered[exchange.kind] += count;
+                self.counters.traffic.delivered[exchange.kind] += count;
                 self.count_load(link.receiver, &times.arrived, 1 + u32::from(exchange.reply.is_some()));
                 if let Some(reply) = exchange.reply {
-                    self.traffic.count_sent(reply.kind, bytes, &times.arrived);
-                    self.traffic.delivered[reply.kind] += count;
+                    self.counters.traffic.count_sent(reply.kind, bytes, &times.arrived);
+                    self.counters.traffic.delivered[reply.kind] += count;
                     self.count_load(sender, &times.replied, 1);
                 }
             }

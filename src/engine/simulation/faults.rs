@@ -42,12 +42,12 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             (_, None) => return, // There is no leader.
         };
         let node_index = node.map(|node| state.node_order.index_of(node));
-        state.active_faults.insert(fault_id, (node, effect));
+        state.faults.by_id.insert(fault_id, (node, effect));
         if let FaultEffect::Partition(partition) = effect {
             for detector in &mut state.detectors {
                 detector.partitions.start(fault_id, partition, state.setup.cluster, node);
             }
-            state.delivers_directly = false;
+            state.shortcuts.delivers_directly = false;
         }
         // Another crash or pause of the same node changes nothing.
         let has_effect = match (effect, node_index) {
@@ -74,11 +74,11 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 state.slow_down(node_index, fault_id, distribution)
             }
             (FaultEffect::ClockDrift { ppm }, Some((_, node_index))) => {
-                state.clock_drifts.entry(node_index).or_default().push((fault_id, *ppm));
+                state.faults.clock_drifts.entry(node_index).or_default().push((fault_id, *ppm));
                 state.update_clock_rate(node_index);
             }
             (FaultEffect::Degradation(degradation), _) => {
-                state.network.start_degradation(fault_id, degradation, node)
+                state.transit.network.start_degradation(fault_id, degradation, node)
             }
             (FaultEffect::Pause(_) | FaultEffect::Partition(_), _) | (_, None) => (),
         }
@@ -90,7 +90,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
 
     pub(super) fn end_fault(&mut self, fault_id: u64) {
         let state = &mut self.state;
-        let Some((node, effect)) = state.active_faults.remove(&fault_id) else { return };
+        let Some((node, effect)) = state.faults.by_id.remove(&fault_id) else { return };
         let node_index = node.map(|node| state.node_order.index_of(node));
         // A node stays down or paused while another crash or pause is active.
         let mut paused_node = None;
@@ -104,7 +104,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             }
             (FaultEffect::Hang, Some(node_index)) => {
                 paused_node = state.end_pause(node_index, fault_id, PauseScope::Application);
-                let hangs = state.hangs.entry(state.node_order.node_at(node_index)).or_default();
+                let hangs = state.faults.hangs.entry(state.node_order.node_at(node_index)).or_default();
                 hangs.remove(&fault_id) && hangs.is_empty()
             }
             _ => true,
@@ -139,7 +139,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 state.end_slow_down(node_index, fault_id)
             }
             (FaultEffect::ClockDrift { .. }, Some((_, node_index))) => {
-                if let Some(drifts) = state.clock_drifts.get_mut(&node_index) {
+                if let Some(drifts) = state.faults.clock_drifts.get_mut(&node_index) {
                     drifts.retain(|(id, _)| *id != fault_id);
                 }
                 state.update_clock_rate(node_index);
@@ -148,9 +148,10 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 for detector in &mut state.detectors {
                     detector.partitions.end(fault_id, state.now);
                 }
-                state.delivers_directly = state.partitions().is_empty() && state.setup.event_filter.is_none();
+                state.shortcuts.delivers_directly =
+                    state.partitions().is_empty() && state.setup.event_filter.is_none();
             }
-            (FaultEffect::Degradation(_), _) => state.network.end_degradation(fault_id, node),
+            (FaultEffect::Degradation(_), _) => state.transit.network.end_degradation(fault_id, node),
             (_, None) => (),
         }
     }
@@ -291,16 +292,16 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     pub(super) fn ring_timer_expired_with_faults(&mut self, node_index: NodeIndex) {
         let state = &mut self.state;
         let node_state = &state.node_states[node_index.as_usize()];
-        let last_timer = state.periodic_timers.last_timer();
+        let last_timer = state.agenda.periodic_timers.last_timer();
         let Some(periodic_timer) = last_timer.filter(|_| node_state.generation() == 0) else {
-            return state.periodic_timers.remove_last(node_index);
+            return state.agenda.periodic_timers.remove_last(node_index);
         };
-        let mut position = TimerPosition::Ring(state.periodic_timers.last_position());
+        let mut position = TimerPosition::Ring(state.agenda.periodic_timers.last_position());
         if node_state.has(NodeFlag::ClockDrifts) {
             // The clock runs at another rate, so the timer can no longer share the ring.
-            state.periodic_timers.remove_last(node_index);
+            state.agenda.periodic_timers.remove_last(node_index);
             let next = state.now + state.real_duration(node_index, periodic_timer.interval);
-            if let Some(number) = state.periodic_timers.add(next, periodic_timer) {
+            if let Some(number) = state.agenda.periodic_timers.add(next, periodic_timer) {
                 position = TimerPosition::Separate(number);
                 state.schedule(next, ScheduledEvent::PeriodicTimer(number));
             }
@@ -321,12 +322,12 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         }
         state.action_delayed(node_index);
         let expires_later = match missed {
-            MissedTimers::One => state.paused_processes.delay_first_timer(node_index, position),
+            MissedTimers::One => state.faults.paused_processes.delay_first_timer(node_index, position),
             MissedTimers::None => false,
             MissedTimers::All => true,
         };
         if expires_later {
-            state.paused_processes.delay(
+            state.faults.paused_processes.delay(
                 node_index,
                 ScheduledEvent::Timer { node_index, generation, timer },
                 state.now,
@@ -344,7 +345,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         }
         self.clear_receive_queue(node_index);
         self.clear_pauses(node_index);
-        self.hangs.remove(&node);
+        self.faults.hangs.remove(&node);
         if refuses_connections && self.setup.network.connections.on_disconnect != DisconnectPolicy::Ignore {
             self.close_connections(node_index);
         }
@@ -387,7 +388,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         }
         let pause = PauseEffect { scope: PauseScope::Application, receive_buffer: u32::MAX, on_resume: None };
         self.pause(node_index, fault_id, pause);
-        let hangs = self.hangs.entry(self.node_order.node_at(node_index)).or_default();
+        let hangs = self.faults.hangs.entry(self.node_order.node_at(node_index)).or_default();
         hangs.insert(fault_id);
         hangs.len() == 1
     }
@@ -406,10 +407,11 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         node_state.set(NodeFlag::Paused, false);
         node_state.set(NodeFlag::ApplicationPaused, false);
         let waiting = self
+            .faults
             .paused_processes
             .clear(node_index)
             .into_iter()
-            .chain(self.paused_applications.clear(node_index));
+            .chain(self.faults.paused_applications.clear(node_index));
         let lost: Vec<(u8, InFlight<T::Message>)> = waiting
             .filter_map(|event| match event {
                 ScheduledEvent::Arrival { channel, in_flight } => Some((channel, in_flight)),
@@ -417,7 +419,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             })
             .collect();
         lost.iter().for_each(|(channel, in_flight)| self.discard_unread(*channel, in_flight));
-        self.periodic_timers.keeps_positions = !self.paused_processes.is_empty();
+        self.agenda.periodic_timers.keeps_positions = !self.faults.paused_processes.is_empty();
     }
 
     /// A pause fault starts. Returns true if it pauses a node that was running.
@@ -427,13 +429,13 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             return false;
         }
         let (paused_nodes, flag) = match pause.scope {
-            PauseScope::Process => (&mut self.paused_processes, NodeFlag::Paused),
-            PauseScope::Application => (&mut self.paused_applications, NodeFlag::ApplicationPaused),
+            PauseScope::Process => (&mut self.faults.paused_processes, NodeFlag::Paused),
+            PauseScope::Application => (&mut self.faults.paused_applications, NodeFlag::ApplicationPaused),
         };
         let was_running = !node_state.has(flag);
         node_state.set(flag, true);
         paused_nodes.pause(node_index, fault_id, pause, self.now);
-        self.periodic_timers.keeps_positions = !self.paused_processes.is_empty();
+        self.agenda.periodic_timers.keeps_positions = !self.faults.paused_processes.is_empty();
         was_running
     }
 
@@ -445,12 +447,12 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         scope: PauseScope,
     ) -> Option<PausedNode<EventOf<T>>> {
         let (paused_nodes, flag) = match scope {
-            PauseScope::Process => (&mut self.paused_processes, NodeFlag::Paused),
-            PauseScope::Application => (&mut self.paused_applications, NodeFlag::ApplicationPaused),
+            PauseScope::Process => (&mut self.faults.paused_processes, NodeFlag::Paused),
+            PauseScope::Application => (&mut self.faults.paused_applications, NodeFlag::ApplicationPaused),
         };
         let paused_node = paused_nodes.resume(node_index, fault_id)?;
         self.node_states[node_index.as_usize()].set(flag, false);
-        self.periodic_timers.keeps_positions = !self.paused_processes.is_empty();
+        self.agenda.periodic_timers.keeps_positions = !self.faults.paused_processes.is_empty();
         if scope == PauseScope::Process {
             for detector in &mut self.detectors {
                 detector.observer_resumed(node_index, paused_node.since, self.now);
@@ -460,16 +462,19 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 
     fn slow_down(&mut self, node_index: NodeIndex, fault_id: u64, distribution: &Arc<dyn Latency>) {
-        self.slow_nodes.entry(node_index).or_default().push((fault_id, Arc::clone(distribution)));
-        self.receive_queues.entry(node_index).or_insert_with(|| ReceiveQueue::new(UNLIMITED_CAPACITY));
+        self.faults.slow_nodes.entry(node_index).or_default().push((fault_id, Arc::clone(distribution)));
+        self.transit
+            .receive_queues
+            .entry(node_index)
+            .or_insert_with(|| ReceiveQueue::new(UNLIMITED_CAPACITY));
         self.node_states[node_index.as_usize()].set(NodeFlag::QueuesMessages, true);
     }
 
     fn end_slow_down(&mut self, node_index: NodeIndex, fault_id: u64) {
-        if let Some(distributions) = self.slow_nodes.get_mut(&node_index) {
+        if let Some(distributions) = self.faults.slow_nodes.get_mut(&node_index) {
             distributions.retain(|(id, _)| *id != fault_id);
             if distributions.is_empty() {
-                self.slow_nodes.remove(&node_index);
+                self.faults.slow_nodes.remove(&node_index);
             }
         }
         self.remove_queue_if_unused(node_index);
@@ -477,25 +482,25 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// Removes the receive queue of a node that handles messages in no time again.
     pub(super) fn remove_queue_if_unused(&mut self, node_index: NodeIndex) {
-        if self.slow_nodes.contains_key(&node_index)
-            || !self.receive_queues.get(&node_index).is_some_and(ReceiveQueue::is_removable)
+        if self.faults.slow_nodes.contains_key(&node_index)
+            || !self.transit.receive_queues.get(&node_index).is_some_and(ReceiveQueue::is_removable)
         {
             return;
         }
-        if let Some(receive_queue) = self.receive_queues.remove(&node_index) {
-            self.past_wait_times.get_or_insert_default().add(receive_queue.wait_times);
+        if let Some(receive_queue) = self.transit.receive_queues.remove(&node_index) {
+            self.counters.past_wait_times.get_or_insert_default().add(receive_queue.wait_times);
             self.node_states[node_index.as_usize()].set(NodeFlag::QueuesMessages, false);
         }
     }
 
     /// The clock of a node changes its rate. Timers that are already set do not move.
     fn update_clock_rate(&mut self, node_index: NodeIndex) {
-        if self.clock_drifts.get(&node_index).is_some_and(Vec::is_empty) {
-            self.clock_drifts.remove(&node_index);
+        if self.faults.clock_drifts.get(&node_index).is_some_and(Vec::is_empty) {
+            self.faults.clock_drifts.remove(&node_index);
         }
         self.node_states[node_index.as_usize()]
-            .set(NodeFlag::ClockDrifts, self.clock_drifts.contains_key(&node_index));
-        let drifts = self.clock_drifts.get(&node_index).into_iter().flatten();
+            .set(NodeFlag::ClockDrifts, self.faults.clock_drifts.contains_key(&node_index));
+        let drifts = self.faults.clock_drifts.get(&node_index).into_iter().flatten();
         let rate = 1.0 + drifts.map(|(_, ppm)| ppm).sum::<f64>().max(SLOWEST_CLOCK) / 1e6;
         let now = self.now;
         let (detectors, node_order, mut scheduler) = self.detectors_and_scheduler();

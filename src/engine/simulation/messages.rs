@@ -26,7 +26,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         if self.is_measuring() {
             self.count_load(in_flight.from, &[now], 1);
             let bytes = MESSAGE_BYTES + self.topology.extra_bytes(&in_flight.message);
-            self.traffic.count_sent(T::message_kind(&in_flight.message), bytes, &[now]);
+            self.counters.traffic.count_sent(T::message_kind(&in_flight.message), bytes, &[now]);
         }
     }
 
@@ -34,7 +34,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     #[inline(always)]
     pub(super) fn count_load(&mut self, node: NodeIndex, times: &[Time], messages: u32) {
         self.node_states[node.as_usize()].message_count += times.len() as u64 * u64::from(messages);
-        self.peak_load.count(node, times, messages);
+        self.counters.peak_load.count(node, times, messages);
     }
 
     /// Sends a message in the usual case: one UDP channel, no partition, no event log.
@@ -43,7 +43,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         let message_key = MessageKey { time: self.now, kind: T::message_kind(&in_flight.message), position };
         self.count_sent(&in_flight);
         self.add_payload_reference(&in_flight);
-        match self.network.deliver(self.link(in_flight.from, in_flight.to), message_key) {
+        match self.transit.network.deliver(self.link(in_flight.from, in_flight.to), message_key) {
             Delivery::Arrives(delay) => self.schedule_arrival(0, in_flight, delay),
             _ => self.lose_in_network(in_flight),
         }
@@ -54,12 +54,12 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     pub(super) fn send_with_extras(&mut self, in_flight: InFlight<T::Message>, position: u32) {
         let (link, kind) = (self.link(in_flight.from, in_flight.to), T::message_kind(&in_flight.message));
         let message_key = MessageKey { time: self.now, kind, position };
-        for channel in 0..self.network.channels() {
+        for channel in 0..self.transit.network.channels() {
             self.count_sent(&in_flight);
             self.log_message(channel, &in_flight, MessageStep::Sent);
             self.add_payload_reference(&in_flight);
             let [from, to] = self.sender_and_receiver(&in_flight);
-            if self.network.transport([from, to], channel) != Transport::Udp {
+            if self.transit.network.transport([from, to], channel) != Transport::Udp {
                 self.send_by_tcp(channel, in_flight, position);
                 continue;
             }
@@ -68,7 +68,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
                 self.drop_at_partition(&in_flight);
                 continue;
             }
-            match self.network.deliver_with_extras([from, to], link, channel, message_key) {
+            match self.transit.network.deliver_with_extras([from, to], link, channel, message_key) {
                 Delivery::Arrives(delay) => {
                     self.schedule_arrival(channel, in_flight, delay);
                 }
@@ -91,8 +91,13 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     pub(super) fn log_message(&mut self, channel: u8, in_flight: &InFlight<T::Message>, step: MessageStep) {
         if self.detectors[0].event_log.is_some() {
             let [from, to] = self.sender_and_receiver(in_flight);
-            let kind =
-                self.traffic.kinds.get(T::message_kind(&in_flight.message)).copied().unwrap_or_default();
+            let kind = self
+                .counters
+                .traffic
+                .kinds
+                .get(T::message_kind(&in_flight.message))
+                .copied()
+                .unwrap_or_default();
             let message = MessageInfo { from, to, kind, sent: in_flight.sent.0, channel };
             self.log(Event::Message { message, step });
         }
@@ -101,7 +106,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     #[inline(always)]
     fn add_payload_reference(&mut self, in_flight: &InFlight<T::Message>) {
         if let Some(payload_id) = T::payload_of(&in_flight.message) {
-            self.payloads.add_reference(payload_id);
+            self.transit.payloads.add_reference(payload_id);
         }
     }
 
@@ -110,7 +115,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         let arrival = self.now + delay;
         self.note_in_flight(in_flight.from, in_flight.to, arrival);
         if arrival <= self.setup.end {
-            self.queue.push(arrival, ScheduledEvent::Arrival { channel, in_flight });
+            self.agenda.queue.push(arrival, ScheduledEvent::Arrival { channel, in_flight });
         } else {
             self.release_payload(&in_flight);
         }
@@ -124,7 +129,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     pub(super) fn drop_at_partition(&mut self, in_flight: &InFlight<T::Message>) {
         if self.is_measuring() {
-            self.traffic.blocked[T::message_kind(&in_flight.message)] += 1;
+            self.counters.traffic.blocked[T::message_kind(&in_flight.message)] += 1;
         }
         self.report_missing(in_flight, DropReason::Blocked);
         self.release_payload(in_flight);
@@ -137,8 +142,11 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         in_flight: InFlight<T::Message>,
         by_application: bool,
     ) {
-        let paused_nodes =
-            if by_application { &mut self.paused_applications } else { &mut self.paused_processes };
+        let paused_nodes = if by_application {
+            &mut self.faults.paused_applications
+        } else {
+            &mut self.faults.paused_processes
+        };
         let rejected = paused_nodes.store_message(
             in_flight.to,
             ScheduledEvent::Arrival { channel, in_flight },
@@ -156,7 +164,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     /// A receive queue or the buffer of a paused process is full.
     fn drop_for_full_queue(&mut self, in_flight: &InFlight<T::Message>) {
         if self.is_measuring() {
-            self.traffic.dropped[T::message_kind(&in_flight.message)] += 1;
+            self.counters.traffic.dropped[T::message_kind(&in_flight.message)] += 1;
         }
         self.release_payload(in_flight);
     }
@@ -173,7 +181,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         let (now, node_index, count_from) = (self.now, in_flight.to, self.setup.count_from);
         let generation = self.node_states[node_index.as_usize()].generation();
         let extra_delay = self.processing_delay(node_index);
-        let Some(receive_queue) = self.receive_queues.get_mut(&node_index) else { return };
+        let Some(receive_queue) = self.transit.receive_queues.get_mut(&node_index) else { return };
         match receive_queue.admit((arrived, now), count_from, extra_delay, (channel, in_flight)) {
             Admission::Queued => {
                 self.log_message(channel, &in_flight, MessageStep::Queued);
@@ -197,7 +205,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     pub(super) fn next_handled(&mut self, node_index: NodeIndex) -> Option<DeliveredOf<T>> {
         let (now, count_from) = (self.now, self.setup.count_from);
         let extra_delay = self.processing_delay(node_index);
-        let receive_queue = self.receive_queues.get_mut(&node_index)?;
+        let receive_queue = self.transit.receive_queues.get_mut(&node_index)?;
         let (handled, next) = receive_queue.finish(now, count_from, extra_delay)?;
         if let Some(done) = next {
             let generation = self.node_states[node_index.as_usize()].generation();
@@ -209,7 +217,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// How much longer faults make a node need for the message that it handles now.
     fn processing_delay(&self, node_index: NodeIndex) -> Span {
-        let Some(distributions) = self.slow_nodes.get(&node_index) else { return Span::ZERO };
+        let Some(distributions) = self.faults.slow_nodes.get(&node_index) else { return Span::ZERO };
         let node_stream = self.node_order.random_stream_id(node_index);
         let streams = self.setup.random_streams.of(RandomPurpose::ProcessingDelay);
         let delays = distributions.iter().map(|(fault_id, distribution)| {
@@ -226,7 +234,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// The messages in the receive queue of a crashed node are lost.
     pub(super) fn clear_receive_queue(&mut self, node_index: NodeIndex) {
-        let Some(receive_queue) = self.receive_queues.get_mut(&node_index) else { return };
+        let Some(receive_queue) = self.transit.receive_queues.get_mut(&node_index) else { return };
         let waiting: Vec<DeliveredOf<T>> = receive_queue.clear().collect();
         waiting.iter().for_each(|(channel, in_flight)| self.discard_unread(*channel, in_flight));
         self.remove_queue_if_unused(node_index);
@@ -234,22 +242,23 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     pub(super) fn sum_wait_times(&mut self) {
         let wait_times = self
+            .transit
             .receive_queues
             .values()
             .map(|receive_queue| receive_queue.wait_times)
-            .chain(self.past_wait_times);
+            .chain(self.counters.past_wait_times);
         let add = |sum: Option<WaitTimes>, queue| {
             let mut sum = sum.unwrap_or_default();
             sum.add(queue);
             Some(sum)
         };
-        self.traffic.wait_times = wait_times.fold(None, add);
+        self.counters.traffic.wait_times = wait_times.fold(None, add);
     }
 
     /// A message is lost, or no process receives it.
     pub(super) fn lose_message(&mut self, in_flight: &InFlight<T::Message>) {
         if self.is_measuring() {
-            self.traffic.lost[T::message_kind(&in_flight.message)] += 1;
+            self.counters.traffic.lost[T::message_kind(&in_flight.message)] += 1;
         }
         self.release_payload(in_flight);
     }
@@ -263,7 +272,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     #[inline]
     pub(super) fn release_payload(&mut self, in_flight: &InFlight<T::Message>) {
         if let Some(payload_id) = T::payload_of(&in_flight.message) {
-            self.payloads.release(payload_id);
+            self.transit.payloads.release(payload_id);
         }
     }
 
@@ -276,10 +285,10 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         let link = self.link(in_flight.to, in_flight.from);
         let message_key =
             MessageKey { time: self.now, kind: T::message_kind(&in_flight.message), position: 0 };
-        let delivery = match self.network.is_plain() {
+        let delivery = match self.transit.network.is_plain() {
             _ if self.partitions().blocks(from, to) => return,
-            true => self.network.deliver(link, message_key),
-            false => self.network.deliver_with_extras([from, to], link, 0, message_key),
+            true => self.transit.network.deliver(link, message_key),
+            false => self.transit.network.deliver_with_extras([from, to], link, 0, message_key),
         };
         if let Delivery::Arrives(delay) | Delivery::ArrivesTwice(delay, _) = delivery {
             self.note_in_flight(in_flight.to, in_flight.from, self.now + delay);

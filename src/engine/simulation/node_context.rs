@@ -104,7 +104,7 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         let (sent, from, to) = (PackedTime(self.state.now), self.node_index, self.index_of(to));
         let position = self.sent_messages;
         self.sent_messages += 1;
-        if self.state.delivers_directly && self.state.network.is_plain() {
+        if self.state.shortcuts.delivers_directly && self.state.transit.network.is_plain() {
             self.state.send_plain(InFlight { sent, from, to, message }, position);
         } else {
             self.state.send_with_extras(InFlight { sent, from, to, message }, position);
@@ -127,6 +127,7 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         let first = self.real_time_at(first);
         if let Some(number) = self
             .state
+            .agenda
             .periodic_timers
             .add(first, PeriodicTimer { node_index, generation, interval, missed, timer })
         {
@@ -135,11 +136,11 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
     }
 
     fn store_payload(&mut self, items: &[T::PayloadItem]) -> PayloadId {
-        self.state.payloads.store(items)
+        self.state.transit.payloads.store(items)
     }
 
     fn payload(&self, payload_id: PayloadId) -> &[T::PayloadItem] {
-        self.state.payloads.get(payload_id)
+        self.state.transit.payloads.get(payload_id)
     }
 
     fn watch(&mut self, subject: NodeId) {

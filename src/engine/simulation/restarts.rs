@@ -38,9 +38,9 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         let state = &mut self.state;
         for node in state.detectors[0].scorer.take_verdicts() {
             let is_restarting =
-                state.kill_times.get(&node).is_some_and(|time| state.now < *time + policy.takes);
+                state.faults.kill_times.get(&node).is_some_and(|time| state.now < *time + policy.takes);
             if state.setup.cluster.is_member(node) && !is_restarting {
-                state.kill_times.insert(node, state.now + policy.after);
+                state.faults.kill_times.insert(node, state.now + policy.after);
                 state.schedule(state.now + policy.after, ScheduledEvent::Restart(node, RestartStep::Kill));
             }
         }
@@ -51,7 +51,7 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         let (setup, now) = (self.state.setup, self.state.now);
         let Some(policy) = &setup.restart else { return };
         // The steps of an earlier restart have other times.
-        let is_due = |delay: Span| now == self.state.kill_times[&node] + delay;
+        let is_due = |delay: Span| now == self.state.faults.kill_times[&node] + delay;
         match step {
             RestartStep::Kill => self.kill(node, false),
             RestartStep::Start if is_due(policy.takes) => self.end_crashes(node),
@@ -69,21 +69,21 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         let (setup, now) = (self.state.setup, self.state.now);
         let Some(policy) = &setup.restart else { return };
         let state = &mut self.state;
-        state.kill_times.insert(node, now);
+        state.faults.kill_times.insert(node, now);
         state.detectors[0].scorer.node_killed(node, is_repeated, now);
         state.schedule(now + policy.takes, ScheduledEvent::Restart(node, RestartStep::Start));
         if let Some(delay) = policy.again_after {
             state.schedule(now + delay, ScheduledEvent::Restart(node, RestartStep::KillAgain));
         }
         let fault_id = fault_id_of_action(node);
-        if !state.active_faults.contains_key(&fault_id) {
+        if !state.faults.by_id.contains_key(&fault_id) {
             self.start_fault(fault_id, FaultTarget::Node(node), &policy.crash);
         }
     }
 
     /// A restart ends all crashes of the node, such as the one that was its reason.
     fn end_crashes(&mut self, node: NodeId) {
-        let crashes = self.state.active_faults.iter().filter(|(_, (affected, effect))| {
+        let crashes = self.state.faults.by_id.iter().filter(|(_, (affected, effect))| {
             *affected == Some(node) && matches!(effect, FaultEffect::Crash { .. })
         });
         let fault_ids: Vec<u64> = crashes.map(|(fault_id, _)| *fault_id).collect();

@@ -43,19 +43,19 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         let mut next = Some(first);
         while let Some(event) = next {
             match self.rank(&event) {
-                Some(rank) => self.simultaneous.ranked.push_back((rank, event)),
-                None => self.simultaneous.unranked.push_back(event),
+                Some(rank) => self.agenda.simultaneous.ranked.push_back((rank, event)),
+                None => self.agenda.simultaneous.unranked.push_back(event),
             }
             next = self.pop_due();
         }
-        self.simultaneous.sort();
+        self.agenda.simultaneous.sort();
     }
 
     /// Removes the first of all events that are due now, including those that were just scheduled.
     pub(super) fn next_simultaneous(&mut self) -> Option<EventOf<T>> {
         while let Some(event) = self.pop_due() {
             let rank = self.rank(&event);
-            let SimultaneousEvents { ranked, unranked } = &mut self.simultaneous;
+            let SimultaneousEvents { ranked, unranked } = &mut self.agenda.simultaneous;
             match rank {
                 Some(rank) => {
                     ranked.insert(ranked.partition_point(|(other, _)| *other <= rank), (rank, event))
@@ -63,12 +63,12 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
                 None => unranked.push_back(event),
             }
         }
-        let SimultaneousEvents { ranked, unranked } = &mut self.simultaneous;
+        let SimultaneousEvents { ranked, unranked } = &mut self.agenda.simultaneous;
         ranked.pop_front().map(|(_, event)| event).or_else(|| unranked.pop_front())
     }
 
     fn pop_due(&mut self) -> Option<EventOf<T>> {
-        self.queue.pop_before(self.now.just_after(), |_| ()).map(|(_, event)| event)
+        self.agenda.queue.pop_before(self.now.just_after(), |_| ()).map(|(_, event)| event)
     }
 
     fn rank(&self, event: &EventOf<T>) -> Option<Rank> {

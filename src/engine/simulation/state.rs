@@ -36,21 +36,39 @@ pub(super) struct SimulationState<'a, T: Topology, D: Detector> {
     pub(super) properties: Properties,
     pub(super) setup: &'a RunSetup<'a>,
     pub(super) now: Time,
+    pub(super) agenda: Agenda<T>,
+    pub(super) node_order: NodeOrder,
+    pub(super) node_states: Vec<NodeState>,
+    pub(super) transit: Transit<'a, T>,
+    pub(super) faults: ActiveFaults<'a, T>,
+    /// At least one. All receive the same heartbeats.
+    pub(super) detectors: Vec<FailureDetector<D>>,
+    pub(super) counters: Counters,
+    pub(super) shortcuts: Shortcuts<'a>,
+}
+
+/// What will happen, apart from the planned faults.
+pub(super) struct Agenda<T: Topology> {
     pub(super) queue: Queue<EventOf<T>>,
     pub(super) simultaneous: SimultaneousEvents<EventOf<T>>,
     pub(super) periodic_timers: PeriodicTimers<T::Timer>,
-    pub(super) node_order: NodeOrder,
-    pub(super) node_states: Vec<NodeState>,
+}
+
+/// What lies between the sender of a message and the node that handles it.
+pub(super) struct Transit<'a, T: Topology> {
     pub(super) network: NetworkState<'a>,
     /// TCP messages that have not been delivered yet.
     pub(super) tcp_connections: TcpConnections<TcpMessage<T::Message>>,
     pub(super) payloads: Payloads<T::PayloadItem>,
-    /// Whether there is no partition and no event log, so that a message needs no further checks.
-    pub(super) delivers_directly: bool,
     /// Only for nodes that need time to handle a message.
     pub(super) receive_queues: BTreeMap<NodeIndex, ReceiveQueue<DeliveredOf<T>>>,
-    /// The waiting times in receive queues that were removed.
-    pub(super) past_wait_times: Option<WaitTimes>,
+}
+
+/// What is wrong with nodes at present. These are maps, because nearly all nodes are healthy. The event loop only reads
+/// the flags in [`NodeState`] for those.
+pub(super) struct ActiveFaults<'a, T: Topology> {
+    /// Each fault by its number, with the affected node.
+    pub(super) by_id: BTreeMap<u64, (Option<NodeId>, &'a FaultEffect)>,
     /// The extra time that nodes need for each message, by fault.
     pub(super) slow_nodes: BTreeMap<NodeIndex, ByFault<Arc<dyn Latency>>>,
     /// How fast the clocks of nodes drift, in parts per million, by fault.
@@ -61,19 +79,41 @@ pub(super) struct SimulationState<'a, T: Topology, D: Detector> {
     pub(super) hangs: BTreeMap<NodeId, BTreeSet<u64>>,
     /// When an action last killed a node, or will kill it.
     pub(super) kill_times: BTreeMap<NodeId, Time>,
-    /// At least one. All receive the same heartbeats.
-    pub(super) detectors: Vec<FailureDetector<D>>,
+}
+
+impl<T: Topology> ActiveFaults<'_, T> {
+    fn none() -> Self {
+        ActiveFaults {
+            by_id: BTreeMap::new(),
+            slow_nodes: BTreeMap::new(),
+            clock_drifts: BTreeMap::new(),
+            paused_processes: PausedNodes::new(),
+            paused_applications: PausedNodes::new(),
+            hangs: BTreeMap::new(),
+            kill_times: BTreeMap::new(),
+        }
+    }
+}
+
+/// What is counted for the results. None of it affects the run.
+pub(super) struct Counters {
+    pub(super) traffic: MessageCounts,
+    pub(super) peak_load: PeakLoad,
+    /// The waiting times in receive queues that were removed.
+    pub(super) past_wait_times: Option<WaitTimes>,
+    pub(super) events: u64,
+}
+
+/// What only saves time. The results would be the same without it.
+pub(super) struct Shortcuts<'a> {
+    /// `None` if all messages go through the event queue.
+    pub(super) fast_path: Option<Box<FastPath<'a>>>,
+    /// Whether there is no partition and no event log, so that a message needs no further checks.
+    pub(super) delivers_directly: bool,
     /// Whether any detector can have notifications.
     pub(super) can_have_notifications: bool,
     /// Whether the detectors need more memory than the processor caches.
     prefetches: bool,
-    pub(super) traffic: MessageCounts,
-    pub(super) peak_load: PeakLoad,
-    /// `None` if all messages go through the event queue.
-    pub(super) fast_path: Option<Box<FastPath<'a>>>,
-    /// The active faults by number, each with the affected node.
-    pub(super) active_faults: BTreeMap<u64, (Option<NodeId>, &'a FaultEffect)>,
-    pub(super) events: u64,
 }
 
 /// When a member sends its heartbeats in each interval.
@@ -127,49 +167,51 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
             topology,
             setup,
             now: Time::ZERO,
-            queue: Queue::new(),
-            simultaneous: SimultaneousEvents::new(),
-            periodic_timers: PeriodicTimers::new(),
+            agenda: Agenda {
+                queue: Queue::new(),
+                simultaneous: SimultaneousEvents::new(),
+                periodic_timers: PeriodicTimers::new(),
+            },
             node_order: NodeOrder::new(cluster, |member| match properties.phase_interval {
                 Some(interval) => random_phase(member, interval, setup.random_streams).nanos(),
                 None => 0,
             }),
             node_states: vec![NodeState::default(); cluster.nodes() as usize],
-            network: NetworkState::new(setup.network, setup.random_streams),
-            tcp_connections: TcpConnections::new(),
-            payloads: Payloads::new(),
-            delivers_directly: setup.event_filter.is_none(),
-            receive_queues: BTreeMap::new(),
-            past_wait_times: None,
-            slow_nodes: BTreeMap::new(),
-            clock_drifts: BTreeMap::new(),
-            paused_processes: PausedNodes::new(),
-            paused_applications: PausedNodes::new(),
-            hangs: BTreeMap::new(),
-            kill_times: BTreeMap::new(),
-            can_have_notifications: setup.restart.is_some()
-                || detectors.iter().any(FailureDetector::can_notify),
-            prefetches: pairs * FailureDetector::<D>::BYTES_PER_PAIR > CACHE_BYTES,
+            transit: Transit {
+                network: NetworkState::new(setup.network, setup.random_streams),
+                tcp_connections: TcpConnections::new(),
+                payloads: Payloads::new(),
+                receive_queues: BTreeMap::new(),
+            },
+            faults: ActiveFaults::none(),
+            counters: Counters {
+                traffic: MessageCounts::new(topology.message_kinds(), seconds),
+                peak_load: PeakLoad::new(cluster, if uses_fast_path { setup.end.second() } else { 0 }),
+                past_wait_times: None,
+                events: 0,
+            },
+            shortcuts: Shortcuts {
+                fast_path: None,
+                delivers_directly: setup.event_filter.is_none(),
+                can_have_notifications: setup.restart.is_some()
+                    || detectors.iter().any(FailureDetector::can_notify),
+                prefetches: pairs * FailureDetector::<D>::BYTES_PER_PAIR > CACHE_BYTES,
+            },
             detectors,
-            traffic: MessageCounts::new(topology.message_kinds(), seconds),
-            peak_load: PeakLoad::new(cluster, if uses_fast_path { setup.end.second() } else { 0 }),
-            fast_path: None,
             properties,
-            active_faults: BTreeMap::new(),
-            events: 0,
         };
         if allows_fast_path {
             // Timers in the ring cannot be postponed, so it stays empty.
-            state.periodic_timers.start();
+            state.agenda.periodic_timers.start();
         }
         if uses_fast_path {
-            state.fast_path =
+            state.shortcuts.fast_path =
                 Some(Box::new(FastPath::new(setup, &state.properties, &state.node_order, &state.detectors)));
         }
         for node in cluster.members..cluster.nodes() {
             if let Some(capacity) = state.properties.capacity {
                 let node_index = state.node_order.index_of(NodeId(node));
-                state.receive_queues.insert(node_index, ReceiveQueue::new(capacity));
+                state.transit.receive_queues.insert(node_index, ReceiveQueue::new(capacity));
                 state.node_states[node_index.as_usize()].set(NodeFlag::QueuesMessages, true);
             }
         }
@@ -223,7 +265,8 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
 
     #[inline]
     pub(super) fn is_paused(&self, node_index: NodeIndex) -> bool {
-        !self.paused_processes.is_empty() && self.node_states[node_index.as_usize()].has(NodeFlag::Paused)
+        !self.faults.paused_processes.is_empty()
+            && self.node_states[node_index.as_usize()].has(NodeFlag::Paused)
     }
 
     /// If the process is paused, delays an event until it resumes and returns true.
@@ -231,7 +274,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     pub(super) fn delay_if_paused(&mut self, node_index: NodeIndex, event: EventOf<T>) -> bool {
         let is_paused = self.is_paused(node_index);
         if is_paused {
-            self.paused_processes.delay(node_index, event, self.now);
+            self.faults.paused_processes.delay(node_index, event, self.now);
         }
         is_paused
     }
@@ -252,8 +295,8 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     pub(super) fn detectors_and_scheduler(
         &mut self,
     ) -> (&mut [FailureDetector<D>], &NodeOrder, Scheduler<'_, T>) {
-        let SimulationState { detectors, node_order, queue, setup, .. } = self;
-        (detectors, node_order, Scheduler { queue, end: setup.end })
+        let SimulationState { detectors, node_order, agenda, setup, .. } = self;
+        (detectors, node_order, Scheduler { queue: &mut agenda.queue, end: setup.end })
     }
 
     /// A detector checks the deadline of a pair.
@@ -283,9 +326,9 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     /// The next event in the queue, if it is due before `limit`.
     #[inline(always)]
     pub(super) fn next_before(&mut self, limit: Time) -> Option<(Time, EventOf<T>)> {
-        let SimulationState { queue, detectors, node_order, prefetches, .. } = self;
-        queue.pop_before(limit, |event| match *event {
-            _ if !*prefetches => (),
+        let SimulationState { agenda, detectors, node_order, shortcuts, .. } = self;
+        agenda.queue.pop_before(limit, |event| match *event {
+            _ if !shortcuts.prefetches => (),
             ScheduledEvent::Arrival { in_flight: InFlight { from, to, .. }, .. } => {
                 let indices = IndexPair { observer: to, subject: from };
                 detectors.iter().for_each(|detector| detector.prefetch(node_order, indices));
@@ -305,12 +348,12 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
 
     /// How many messages the fast path has counted.
     pub(super) fn counted_messages(&self) -> u64 {
-        self.fast_path.as_ref().map_or(0, |fast_path| fast_path.messages)
+        self.shortcuts.fast_path.as_ref().map_or(0, |fast_path| fast_path.messages)
     }
 
     /// The share of the run that is done. The fast path can be ahead of the clock.
     pub(super) fn share_done(&self) -> f64 {
-        let link_seconds = self.fast_path.as_ref().map_or(0.0, |fast_path| fast_path.link_seconds);
+        let link_seconds = self.shortcuts.fast_path.as_ref().map_or(0.0, |fast_path| fast_path.link_seconds);
         let counted = link_seconds / self.detectors[0].pair_count().max(1) as f64;
         (self.now.seconds().max(counted) / self.setup.end.seconds()).min(1.0)
     }
@@ -320,14 +363,14 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     pub(super) fn advance(&mut self, now: Time) {
         assert!(now >= self.now, "time ran backwards");
         self.now = now;
-        self.events += 1;
+        self.counters.events += 1;
     }
 
     /// Schedules an event, unless it is due after the end of the run.
     #[inline]
     pub(super) fn schedule(&mut self, time: Time, event: EventOf<T>) {
         if time <= self.setup.end {
-            self.queue.push(time, event);
+            self.agenda.queue.push(time, event);
         }
     }
 }

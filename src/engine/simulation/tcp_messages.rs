@@ -58,7 +58,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         let direction = if role == MessageRole::Reply { Direction::ToClient } else { Direction::ToServer };
         let process = |node: NodeIndex| (node, self.node_states[node.as_usize()].generation());
         let ends = direction.order([process(in_flight.from), process(in_flight.to)]);
-        let mut id = self.tcp_connections.find(ConnectionKey {
+        let mut id = self.transit.tcp_connections.find(ConnectionKey {
             ends,
             channel,
             carries_heartbeats: role != MessageRole::Other,
@@ -66,7 +66,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         if role == MessageRole::Request && self.setup.network.connections.is_per_request {
             id = self.open_for_request(id);
         }
-        let connection = self.tcp_connections.get(id);
+        let connection = self.transit.tcp_connections.get(id);
         let (is_open, stream) = (connection.phase == ConnectionPhase::Open, connection.stream(direction));
         if stream.push(TcpMessage { position, in_flight }, self.now) {
             return;
@@ -80,7 +80,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// The sender and the receiver.
     fn ends_of(&mut self, id: ConnectionId, direction: Direction) -> ([NodeIndex; 2], [NodeId; 2]) {
-        let [(from, _), (to, _)] = direction.order(self.tcp_connections.get(id).key.ends);
+        let [(from, _), (to, _)] = direction.order(self.transit.tcp_connections.get(id).key.ends);
         ([from, to], [self.node_order.node_at(from), self.node_order.node_at(to)])
     }
 
@@ -91,7 +91,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// Sends a packet, if there is something to send.
     fn transmit(&mut self, id: ConnectionId, direction: Direction, occasion: Occasion) {
-        let connection = self.tcp_connections.get(id);
+        let connection = self.transit.tcp_connections.get(id);
         let (channel, is_open) = (connection.key.channel, connection.phase == ConnectionPhase::Open);
         let (packet, first) = connection.stream(direction).pack(|segment| match occasion {
             _ if !is_open && segment.message.is_some() => false,
@@ -114,14 +114,14 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         let attempt = SendAttempt { ends, link: self.link(from, to), channel, previous_attempts };
         let message_key = MessageKey { time: self.now, kind, position };
         let (Delivery::Arrives(latency) | Delivery::ArrivesTwice(latency, _)) =
-            self.network.attempt(attempt, message_key)
+            self.transit.network.attempt(attempt, message_key)
         else {
             return self.packet_lost(id, direction, packet, DropReason::Lost);
         };
         if previous_attempts > 0 {
             self.log_packet(id, direction, packet, MessageStep::SentAgain);
         }
-        let loses_acknowledgement = self.network.loses_acknowledgement(attempt, message_key);
+        let loses_acknowledgement = self.transit.network.loses_acknowledgement(attempt, message_key);
         self.continue_at(
             self.now + latency,
             id,
@@ -131,7 +131,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// Schedules an event that can lead to messages in both directions.
     fn continue_at(&mut self, time: Time, id: ConnectionId, event: TcpEvent) {
-        let [(client, _), (server, _)] = self.tcp_connections.get(id).key.ends;
+        let [(client, _), (server, _)] = self.transit.tcp_connections.get(id).key.ends;
         self.note_in_flight(client, server, time);
         self.note_in_flight(server, client, time);
         self.schedule(time, ScheduledEvent::Tcp(id, event));
@@ -139,7 +139,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     fn log_packet(&mut self, id: ConnectionId, direction: Direction, packet: u16, step: MessageStep) {
         if self.setup.event_filter.is_some() {
-            let connection = self.tcp_connections.get(id);
+            let connection = self.transit.tcp_connections.get(id);
             let channel = connection.key.channel;
             let messages: Vec<_> = connection
                 .stream(direction)
@@ -157,7 +157,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             MessageStep::AttemptLost
         };
         self.log_packet(id, direction, packet, step);
-        let stream = self.tcp_connections.get(id).stream(direction);
+        let stream = self.transit.tcp_connections.get(id).stream(direction);
         stream.in_packet(packet).for_each(|segment| segment.state = SegmentState::Lost);
         self.miss_acknowledgement(id, direction, reason);
     }
@@ -166,14 +166,14 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     fn miss_acknowledgement(&mut self, id: ConnectionId, direction: Direction, reason: DropReason) {
         let (_, ends) = self.ends_of(id, direction);
         let only_connects = self.probes_only_connect();
-        let connection = self.tcp_connections.get(id);
+        let connection = self.transit.tcp_connections.get(id);
         let (key, is_open) = (connection.key, connection.phase == ConnectionPhase::Open);
         let first = Stall { reason, failures: 0, retransmissions: 0, retransmit_at: None };
         let stall = connection.stream(direction).stall.get_or_insert(first);
         (stall.reason, stall.failures) = (reason, stall.failures.saturating_add(1));
         if stall.retransmit_at.is_none() {
             let is_handshake = !is_open || only_connects && key.carries_heartbeats;
-            let timeout = match self.network.transport(ends, key.channel) {
+            let timeout = match self.transit.network.transport(ends, key.channel) {
                 Transport::Tcp { rto } if !is_handshake => retransmission_timeout(rto, stall.retransmissions),
                 _ => handshake_timeout(stall.retransmissions),
             };
@@ -187,7 +187,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// Tells the detectors why messages are late, and lets the client notice if they stay stuck.
     fn report_waiting(&mut self, id: ConnectionId, direction: Direction, reason: DropReason) {
-        let connection = self.tcp_connections.get(id);
+        let connection = self.transit.tcp_connections.get(id);
         let channel = connection.key.channel;
         let waiting =
             connection.stream(direction).segments.iter_mut().rev().filter(|segment| segment.is_waiting());
@@ -204,7 +204,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 
     fn retransmit(&mut self, id: ConnectionId, direction: Direction) {
-        let stall = self.tcp_connections.get(id).stream(direction).stall.as_mut();
+        let stall = self.transit.tcp_connections.get(id).stream(direction).stall.as_mut();
         if let Some(stall) = stall.filter(|stall| stall.retransmit_at == Some(self.now)) {
             (stall.retransmit_at, stall.retransmissions) = (None, stall.retransmissions.saturating_add(1));
             self.transmit(id, direction, Occasion::Timeout);
@@ -222,11 +222,11 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         if self.partitions().blocks(from, to) {
             return self.packet_lost(id, direction, packet, DropReason::Blocked);
         }
-        let [sender, (receiver, generation)] = direction.order(self.tcp_connections.get(id).key.ends);
+        let [sender, (receiver, generation)] = direction.order(self.transit.tcp_connections.get(id).key.ends);
         if self.generation_if_up(receiver) != Some(generation) {
             return self.find_receiver_down(id, direction);
         }
-        let stream = self.tcp_connections.get(id).stream(direction);
+        let stream = self.transit.tcp_connections.get(id).stream(direction);
         stream.in_packet(packet).for_each(|segment| segment.state = SegmentState::Arrived);
         if self.has_crashed(sender) {
             self.give_up_if_stalled(id, direction);
@@ -234,21 +234,21 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             self.miss_acknowledgement(id, direction, DropReason::Blocked);
         } else if loses_acknowledgement {
             self.miss_acknowledgement(id, direction, DropReason::Lost);
-        } else if self.tcp_connections.get(id).stream(direction).stall.take().is_some() {
+        } else if self.transit.tcp_connections.get(id).stream(direction).stall.take().is_some() {
             self.transmit(id, direction, Occasion::Acknowledgement);
         }
     }
 
     /// A sender that has crashed sends nothing again. Its connection ends after what has arrived is delivered.
     fn give_up_if_stalled(&mut self, id: ConnectionId, direction: Direction) {
-        if self.tcp_connections.get(id).stream(direction).stall.is_some() {
+        if self.transit.tcp_connections.get(id).stream(direction).stall.is_some() {
             self.schedule(self.now, ScheduledEvent::Tcp(id, TcpEvent::GiveUp));
         }
     }
 
     /// Messages to a crashed process are lost. They do not delay those to its next process.
     fn find_receiver_down(&mut self, id: ConnectionId, direction: Direction) {
-        let connection = self.tcp_connections.get(id);
+        let connection = self.transit.tcp_connections.get(id);
         let (channel, phase) = (connection.key.channel, connection.phase);
         for TcpMessage { in_flight, .. } in connection.stream(direction).reset() {
             self.log_message(channel, &in_flight, MessageStep::ReceiverDown);
@@ -267,10 +267,10 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
     #[inline(never)]
     pub(super) fn handle_tcp_event(&mut self, id: ConnectionId, event: TcpEvent) {
         let state = &mut self.state;
-        if !state.tcp_connections.exists(id) {
+        if !state.transit.tcp_connections.exists(id) {
             return;
         }
-        let [client, server] = state.tcp_connections.get(id).key.ends;
+        let [client, server] = state.transit.tcp_connections.get(id).key.ends;
         match event {
             TcpEvent::Arrival { direction, packet, loses_acknowledgement } => {
                 state.packet_arrived(id, direction, packet, loses_acknowledgement);
@@ -283,14 +283,15 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
             TcpEvent::GiveUp => state.give_up_if_due(id),
             TcpEvent::Connect => state.reconnect(id),
         }
-        self.state.tcp_connections.release_if_idle(id);
+        self.state.transit.tcp_connections.release_if_idle(id);
     }
 
     /// Delivers all segments that no longer wait for an earlier one.
     fn deliver_in_order(&mut self, id: ConnectionId, direction: Direction) {
-        let channel = self.state.tcp_connections.get(id).key.channel;
-        while self.state.tcp_connections.exists(id)
-            && let Some(segment) = self.state.tcp_connections.get(id).stream(direction).next_in_order()
+        let channel = self.state.transit.tcp_connections.get(id).key.channel;
+        while self.state.transit.tcp_connections.exists(id)
+            && let Some(segment) =
+                self.state.transit.tcp_connections.get(id).stream(direction).next_in_order()
         {
             match segment.message {
                 Some(TcpMessage { in_flight, .. }) => {

@@ -25,7 +25,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     /// A new request ends the connection of the previous one.
     pub(super) fn open_for_request(&mut self, previous: ConnectionId) -> ConnectionId {
         self.discard_all(previous);
-        let id = self.tcp_connections.renew(previous, ConnectionPhase::Open);
+        let id = self.transit.tcp_connections.renew(previous, ConnectionPhase::Open);
         if self.requests_need_handshake() {
             self.send_handshake(id, Direction::ToServer);
         }
@@ -38,7 +38,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 
     fn send_handshake(&mut self, id: ConnectionId, direction: Direction) {
-        let connection = self.tcp_connections.get(id);
+        let connection = self.transit.tcp_connections.get(id);
         connection.phase = ConnectionPhase::Handshake;
         connection.stream(direction).segments.push_front(Segment::new(None, self.now));
         self.transmit(id, direction, Occasion::NewMessage);
@@ -49,7 +49,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         if arrived == Direction::ToServer {
             return self.send_handshake(id, Direction::ToClient);
         }
-        self.tcp_connections.get(id).establish(self.now);
+        self.transit.tcp_connections.get(id).establish(self.now);
         for direction in Direction::BOTH {
             self.transmit(id, direction, Occasion::NewMessage);
         }
@@ -57,19 +57,19 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// Sets the timer of the client for the oldest message, unless it is set.
     pub(super) fn plan_to_give_up(&mut self, id: ConnectionId) {
-        let connection = self.tcp_connections.get(id);
+        let connection = self.transit.tcp_connections.get(id);
         if let (None, Some(since)) = (connection.give_up_at, connection.stuck_since()) {
             self.give_up_at(id, (since + self.setup.network.connections.reconnect_after).max(self.now));
         }
     }
 
     fn give_up_at(&mut self, id: ConnectionId, time: Time) {
-        self.tcp_connections.get(id).give_up_at = Some(time);
+        self.transit.tcp_connections.get(id).give_up_at = Some(time);
         self.schedule(time, ScheduledEvent::Tcp(id, TcpEvent::GiveUp));
     }
 
     pub(super) fn give_up_if_due(&mut self, id: ConnectionId) {
-        let connection = self.tcp_connections.get(id);
+        let connection = self.transit.tcp_connections.get(id);
         if connection.give_up_at.take_if(|time| *time <= self.now).is_none() {
             return; // This timer is outdated.
         }
@@ -84,9 +84,9 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// Closes a connection. The newest message in each direction is sent again on the next one.
     fn replace(&mut self, stuck: ConnectionId) {
-        let id = self.tcp_connections.renew(stuck, ConnectionPhase::Closed);
+        let id = self.transit.tcp_connections.renew(stuck, ConnectionPhase::Closed);
         for direction in Direction::BOTH {
-            let stream = self.tcp_connections.get(id).stream(direction);
+            let stream = self.transit.tcp_connections.get(id).stream(direction);
             let mut messages = stream.reset();
             stream.segments.extend(messages.pop().map(|newest| Segment::new(Some(newest), self.now)));
             self.discard(id, &messages);
@@ -109,13 +109,13 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     pub(super) fn discard_all(&mut self, id: ConnectionId) {
         for direction in Direction::BOTH {
-            let messages = self.tcp_connections.get(id).stream(direction).reset();
+            let messages = self.transit.tcp_connections.get(id).stream(direction).reset();
             self.discard(id, &messages);
         }
     }
 
     fn discard(&mut self, id: ConnectionId, messages: &[TcpMessage<T::Message>]) {
-        let channel = self.tcp_connections.get(id).key.channel;
+        let channel = self.transit.tcp_connections.get(id).key.channel;
         for TcpMessage { in_flight, .. } in messages {
             self.log_message(channel, in_flight, MessageStep::ConnectionClosed);
             self.lose_message(in_flight);
