@@ -1,5 +1,13 @@
-//! What results say: one [`Report`](crate::answers::formats::Report) for each kind of result, and the files of `--out`.
-//! Nothing here simulates.
+//! What results say: one [`Report`](formats::Report) for each command, and the files of `--out`.
+//!
+//! Each command has a module of its name. For example, the first sentences of `hbsim run` are in `run/answer.rs`. The
+//! other modules are parts that several answers share. [`formats`] writes any report as text, HTML, JSON or CSV.
+//!
+//! It uses the results of `analysis` and all folders below, but never simulates. So stored results give the same answer
+//! as new ones.
+//!
+//! An answer is data, not printed text. Otherwise the terminal, the HTML report and the playground would each need their own
+//! sentences, and would soon disagree.
 
 mod alternatives;
 mod charts;

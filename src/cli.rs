@@ -1,5 +1,10 @@
 //! The command line. Each command has one file, which parses its arguments, calls `commands` and prints.
-//! Results go to standard output, everything else to standard error.
+//!
+//! Whatever needs a terminal, a clock or signals belongs here. So does `storage`, which keeps results on the disk. It may use
+//! the types of all other folders, but gets its reports only from `commands`. What was decided here would be missing in
+//! the library and in the playground.
+//!
+//! Results go to standard output and everything else to standard error, so that a pipe only receives results.
 
 mod check;
 mod compare;

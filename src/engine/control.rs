@@ -1,4 +1,7 @@
 //! Reports the progress of runs, and stops them.
+//!
+//! The engine calls back after a number of events, not after some time. It must not read a clock, and a browser has no
+//! second thread that could watch it.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;

@@ -1,6 +1,9 @@
 //! Records the events of a run, for `why`, `trace` and timelines.
 //!
 //! Most runs record nothing. Recording does not change the results of a run.
+//!
+//! Keeping the events of every run would cost more than simulating it. Runs are deterministic, so a command that needs
+//! events simulates the run again, and records only the nodes and the time that it asks about.
 
 mod lasting_events;
 

@@ -3,7 +3,10 @@
 //! The detector gives every subject a deadline, which each heartbeat may move. A pair has one pending check,
 //! not one timer per heartbeat: if the deadline has moved later when the check runs, the check is scheduled
 //! again. If a deadline moves earlier than the pending check, a second check is scheduled and the first one
-//! does nothing.
+//! does nothing. Cancelling a timer for each heartbeat would double the work of the event queue.
+//!
+//! This is part of the engine, and not of each topology. So scans, probation and rate limits work with all of them, and
+//! one simulation of the messages can serve several detectors.
 //!
 //! Where all members watch each other, a `WatchedSubject` per pair would need too much memory. There, each
 //! observer has a compact table, and only suspected and dead subjects have a `WatchedSubject`.

@@ -1,4 +1,11 @@
 //! The network: latency, packet loss, partitions and TCP.
+//!
+//! The fate of a message is a function of its link and its send time. It is not drawn from one shared sequence of random
+//! numbers, where each additional message would change all later ones. So two designs meet the same lost packets, and
+//! the fast path can calculate a message before it is sent. Bursts and TCP need a state for each link, and limit the fast path.
+//!
+//! Links have no bandwidth, and there are no switches. Heartbeats are too small to fill a link, and users can measure
+//! latency and loss, but hardly the queues that cause them.
 
 mod burst_loss;
 mod degradation;

@@ -3,6 +3,9 @@
 //! They do not depend on the order of events. For example, the crash times of node 7 are the same for every
 //! topology and detector. So two scenarios that differ in one setting differ only by the effects of that
 //! setting.
+//!
+//! One generator for the whole run would be simpler. But then one more message would shift all later numbers, and a
+//! comparison would need many more runs to tell an effect from chance.
 
 use std::convert::Infallible;
 

@@ -5,8 +5,11 @@
 //!
 //! Most heartbeats change nothing. `fast_path` counts them without events.
 //!
-//! The loop is compiled once for each topology. Events are passed by value, and
-//! nothing is allocated for them.
+//! Time jumps from event to event. Fixed steps would be simpler, but no step suits both latencies of microseconds and
+//! runs of days. A step would also round away the ties between a heartbeat and its deadline.
+//!
+//! The loop is compiled once for each topology, so events are plain values and nothing is allocated for them. Boxed
+//! events would build faster, but cost an allocation and an indirect call for each message.
 
 mod connection_close;
 pub(crate) mod event_queue;

@@ -59,6 +59,8 @@ impl TopologyReadContext<'_> {
 }
 
 /// A generic function that takes a topology of any type.
+///
+/// Each topology has its own types of messages and timers, so it cannot be a trait object. And a closure cannot be generic.
 pub(crate) trait TopologyVisitor {
     /// The result of the function.
     type Output;

@@ -2,6 +2,9 @@
 //!
 //! An *exchange* is what one timer causes again and again. In each *round*, a node sends one message to each of its
 //! receivers, and they may reply. The fast path (`simulation/fast_path.rs`) calculates such rounds in advance.
+//!
+//! This repeats in short what `on_timer` and `on_message` do. The engine cannot derive it by watching them, because a
+//! topology may behave differently in any later round. So it is optional, and tests compare it with the plain engine.
 
 use super::cluster::{Cluster, NodeId};
 use crate::base::units::range::MinMax;

@@ -1,4 +1,7 @@
 //! The state of a simulation, except what the nodes themselves remember.
+//!
+//! That memory is kept apart in the event loop. A topology borrows its node and its context at the same time, and the
+//! context needs all of this state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

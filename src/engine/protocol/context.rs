@@ -1,0 +1,91 @@
+//! What the engine offers to a node.
+
+use super::cluster::{Cluster, NodeId};
+use super::followed::FollowedMembers;
+use super::{ElectionRole, MissedTimers, PayloadId, SuspicionReason, Topology};
+use crate::base::units::time::{Span, Time};
+use crate::engine::rng::{Random, RandomPurpose};
+
+/// Everything that a node can learn and do.
+///
+/// It has no way to ask whether another node is up, or to look at the network. So a protocol cannot know more than a real
+/// one by mistake.
+///
+/// A handler acts through these methods instead of returning a list of actions. Such a list would have to be filled and
+/// read again for each event. This is a trait so that unit tests can replace the engine by a recorder.
+pub(crate) trait Context<T: Topology + ?Sized> {
+    /// This node.
+    fn me(&self) -> NodeId;
+    /// All nodes.
+    fn cluster(&self) -> Cluster;
+    /// The present time.
+    fn now(&self) -> Time;
+
+    // Random numbers. They depend on the purpose and on what they are for, never on the order of events.
+
+    /// Random numbers for `about`, the same until this node restarts.
+    fn random(&self, purpose: RandomPurpose, about: NodeId) -> Random;
+    /// Random numbers for `about` at this time.
+    fn random_at(&self, purpose: RandomPurpose, about: NodeId, at: Time) -> Random;
+    /// Random numbers for `about` at the present time.
+    #[inline]
+    fn random_at_this_time(&self, purpose: RandomPurpose, about: NodeId) -> Random {
+        self.random_at(purpose, about, self.now())
+    }
+    /// Random numbers that are the same for all nodes during the whole run.
+    fn shared_random(&self, purpose: RandomPurpose) -> Random;
+
+    // Messages and timers.
+
+    /// Sends a message.
+    fn send(&mut self, to: NodeId, message: T::Message);
+    /// Stores a payload for messages that are sent during this call of the topology.
+    fn store_payload(&mut self, items: &[T::PayloadItem]) -> PayloadId;
+    /// The payload of the message that is being handled.
+    fn payload(&self, payload_id: PayloadId) -> &[T::PayloadItem];
+    /// Sets a timer that expires once, at `at` by the clock of this node. Returns the true time, which differs if the
+    /// clock drifts.
+    fn wake_at(&mut self, at: Time, timer: T::Timer) -> Time;
+    /// Sets a timer that expires at `first` and then at every `interval`, until this node crashes. `missed` says what
+    /// happens if it expires while the process is paused.
+    fn wake_every(&mut self, first: Time, interval: Span, missed: MissedTimers, timer: T::Timer);
+
+    // Failure detection. The detector decides; `on_verdict` receives its opinions.
+
+    /// Starts to watch a node: from now on, its silence counts.
+    fn watch(&mut self, subject: NodeId);
+    /// The members that have an entry in tables.
+    fn followed(&self) -> &FollowedMembers {
+        const { &FollowedMembers::ALL }
+    }
+    /// Starts to watch all other members that are followed.
+    fn watch_all(&mut self);
+    /// Stops watching a node.
+    fn unwatch(&mut self, subject: NodeId);
+    /// Reports a heartbeat of `subject` that was sent at `sent`.
+    fn heartbeat_received(&mut self, subject: NodeId, sent: Time);
+    /// Reports the heartbeats of several members that came in one message, sent at `sent`. `members[i]` is not zero if
+    /// there was one of the member with the entry `first + i`. Numbers are faster than `bool` here.
+    fn heartbeats_received(&mut self, first: u32, members: &[u16], sent: Time);
+    /// Reports an answer of `subject`, sent at `sent`, to a request that was sent at `requested_at`.
+    fn reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time);
+    /// Reports that `subject` did not answer in time, which is certain since `since`.
+    fn reply_missed(&mut self, subject: NodeId, since: Time);
+    /// Reports that the heartbeat that was just received, sent at `sent`, announced the next one after `period`.
+    fn next_heartbeat_announced(&mut self, subject: NodeId, sent: Time, period: Span);
+
+    // Opinions and decisions of the protocol itself.
+
+    /// This node suspects `subject`.
+    fn suspect(&mut self, subject: NodeId, reason: SuspicionReason);
+    /// This node considers `subject` dead.
+    fn consider_dead(&mut self, subject: NodeId, reason: SuspicionReason);
+    /// This node trusts `subject` again.
+    fn trust(&mut self, subject: NodeId);
+    /// Declares `subject` dead for the cluster, where [`Authority::Protocol`] decides.
+    fn declare_dead(&mut self, subject: NodeId);
+    /// Withdraws this verdict.
+    fn declare_alive(&mut self, subject: NodeId);
+    /// This node has a new role in the election of a leader.
+    fn set_election_role(&mut self, role: ElectionRole);
+}
