@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Draws the first table of docs/performance.md as its chart. Needs `pip install matplotlib`."""
+"""Draws the first table of docs/internals/performance.md as its chart. Needs `pip install matplotlib`."""
 
 from itertools import takewhile
 from pathlib import Path
@@ -10,7 +10,7 @@ from matplotlib.ticker import StrMethodFormatter
 DOCS = Path(__file__).resolve().parents[1] / "docs"
 MARKERS = "os^vDP*Xh"
 
-page = (DOCS / "performance.md").read_text()
+page = (DOCS / "internals/performance.md").read_text()
 table = takewhile(bool, page[page.index("| nodes |") :].splitlines())
 heading, _, *rows = ([cell.strip() for cell in line.strip("|").split("|")] for line in table)
 figure, axes = pyplot.subplots(figsize=(8, 4.5), layout="constrained")

@@ -57,7 +57,7 @@
 //! A [`Simulation`] gives an [`Estimate`] of each [`Metric`] instead of a report, and can try a [`Detector`] of your own.
 //!
 //! The default feature `cli` builds the command line. Without it, the library needs fewer crates. To change hbsim itself,
-//! start with `docs/architecture.md`.
+//! start with `docs/internals/architecture.md`.
 
 #![cfg_attr(
     not(feature = "cli"),

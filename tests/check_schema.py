@@ -102,7 +102,8 @@ class Schema(unittest.TestCase):
             SCENARIOS.validate(tomllib.loads(text))
 
     def test_the_examples_in_the_documentation_are_accepted(self) -> None:
-        blocks = [rest.split("```")[0] for rest in Path("docs/scenario.md").read_text().split("```toml\n")[1:]]
+        pages = [Path("docs/reference/scenario.md"), *Path("docs/reference/scenario").glob("*.md")]
+        blocks = [rest.split("```")[0] for page in pages for rest in page.read_text().split("```toml\n")[1:]]
         self.assertGreaterEqual(len(blocks), 10)
         required = {"cluster": {"nodes": 9}, "topology": {"kind": "centralized"}, "detector": {"kind": "misses"}}
         for block in blocks:

@@ -17,7 +17,7 @@ use crate::model::sweep::Sweep;
 pub struct ScenarioInput {
     /// What errors and reports call it, such as `mine.toml`.
     pub name: String,
-    /// The scenario as TOML. `docs/scenario.md` describes all keys.
+    /// The scenario as TOML. `docs/reference/scenario.md` describes all keys.
     pub text: String,
     /// The files that it names.
     #[serde(default)]

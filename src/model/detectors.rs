@@ -6,7 +6,7 @@
 //!    example.
 //! 2. Add a line to the list below. This also declares the module.
 //!
-//! `docs/architecture.md` contains a complete example.
+//! `docs/internals/architecture.md` contains a complete example.
 //!
 //! [`Detector`]: crate::engine::protocol::Detector
 

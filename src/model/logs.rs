@@ -1,7 +1,7 @@
 //! Reads what users have measured: the output of `ping` and `fping`, logs of Java and Go, and metrics of Prometheus.
 //!
 //! The format is recognised by the content. Real logs contain damaged lines, so these are skipped and counted. All
-//! times are in seconds. `docs/conditions.md` explains how the logs are interpreted.
+//! times are in seconds. `docs/guides/conditions.md` explains how the logs are interpreted.
 
 mod base;
 mod excerpt;

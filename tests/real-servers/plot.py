@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Draws comparison.csv as the chart in docs/validation.md. Needs `pip install matplotlib`."""
+"""Draws comparison.csv as the chart in docs/reference/validation.md. Needs `pip install matplotlib`."""
 
 import csv
 from pathlib import Path

@@ -1,6 +1,6 @@
 //! The cause of each wrong opinion is correct. The scenarios here are small enough that the cause is known.
 //!
-//! Each cause occurs under every topology in which it is possible. `docs/metrics.md` says which cause counts if several
+//! Each cause occurs under every topology in which it is possible. `docs/reference/metrics.md` says which cause counts if several
 //! apply.
 
 mod latency;

@@ -9,7 +9,7 @@ use crate::program::{project, scratch};
 
 /// The pages, and the sections of them in which the examples are.
 const RECIPES: [(&str, &str); 2] =
-    [("CONTRIBUTING.md", "Adding a topology"), ("docs/architecture.md", "How to add something")];
+    [("CONTRIBUTING.md", "Adding a topology"), ("docs/internals/architecture.md", "How to add something")];
 
 /// What a build needs of the project.
 const SOURCES: [&str; 7] = [

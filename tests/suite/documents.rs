@@ -22,6 +22,7 @@
 mod code_block;
 mod command_folder;
 mod expected_output;
+mod links;
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -114,7 +114,7 @@ fn at_least_nine_of_ten_intervals_contain_the_rate_of_long_runs() {
         let mean = sampled.iter().map(|rate| rate.value).sum::<f64>() / f64::from(SEEDS);
         table.push((name, covered as f64 / f64::from(SEEDS), mean / counted));
     }
-    #[expect(clippy::print_stdout, reason = "the figures for docs/metrics.md")]
+    #[expect(clippy::print_stdout, reason = "the figures for docs/reference/metrics.md")]
     table.iter().for_each(|(name, share, ratio)| println!("{name}: {share:.2} contain it; ratio {ratio:.3}"));
     assert!(table.iter().all(|(_, share, _)| *share >= 0.9));
 }

@@ -75,7 +75,7 @@ fn with_500_nodes_nine_of_ten_intervals_contain_the_false_positives_of_the_full_
         let contained = runs.iter().filter(|[sampled, full]| contains_false_positives(sampled, full)).count();
         let ratios = (DETECTION.map(ratio), ["false_positives", "wrong_opinions"].map(ratio));
         let result = format!("{scenario}: {contained} of {SEEDS} contain it; ratios {ratios:.4?}");
-        #[expect(clippy::print_stdout, reason = "the figures for docs/performance.md")]
+        #[expect(clippy::print_stdout, reason = "the figures for docs/internals/performance.md")]
         {
             println!("{result}");
         }

@@ -2,7 +2,7 @@
 //! simulations.
 //!
 //! Each test compares the rows of one table. The formula is in the comment of the test, the figures are in
-//! `tests/data/known-answers/`, and `docs/validation.md` gives an overview. `SNAPSHOTS=overwrite` writes the
+//! `tests/data/known-answers/`, and `docs/reference/validation.md` gives an overview. `SNAPSHOTS=overwrite` writes the
 //! files again.
 //!
 //! An estimate may differ from the known answer by four of its standard errors. By chance, one of 16,000

@@ -1,4 +1,4 @@
-//! Metrics and goals mean what `docs/metrics.md` says, in cases whose results can be derived by hand.
+//! Metrics and goals mean what `docs/reference/metrics.md` says, in cases whose results can be derived by hand.
 
 use hbsim::{Metric, ScenarioInput, Summary};
 

@@ -244,15 +244,15 @@ fn presets_agree_with_the_samples_except_for_the_documented_differences() {
     }
     golden::assert_stored(&file("comparison.csv"), &table);
 
-    let page = fs::read_to_string(project().join("docs/validation.md")).expect("it exists");
+    let page = fs::read_to_string(project().join("docs/reference/validation.md")).expect("it exists");
     let section =
         page.split("\n#").find(|section| section.starts_with("## Remaining differences")).expect("it exists");
     let listed =
         section.lines().filter_map(|line| Some(line.strip_prefix("| `")?.split_once('`')?.0.to_owned()));
-    assert_eq!(differences, listed.collect(), "docs/validation.md must list exactly the differences");
+    assert_eq!(differences, listed.collect(), "docs/reference/validation.md must list exactly the differences");
     let all = table.lines().count() - 1;
     let result = format!("{} of {all} comparisons", all - differences.len());
-    assert!(page.contains(&result), "docs/validation.md must say: {result}");
+    assert!(page.contains(&result), "docs/reference/validation.md must say: {result}");
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! The recommendations of `hbsim tune` hold when they are simulated.
 //!
-//! `SNAPSHOTS=overwrite cargo test --release recommendations -- --ignored` writes the table in `docs/recommendations.md`.
+//! `SNAPSHOTS=overwrite cargo test --release recommendations -- --ignored` writes the table in `docs/guides/recommendations.md`.
 
 use std::fs;
 
@@ -242,7 +242,7 @@ fn recommendations_meet_their_goals_in_all_built_in_conditions() {
         }
     }
     assert!(missed.is_empty(), "{missed}");
-    let path = project().join("docs/recommendations.md");
+    let path = project().join("docs/guides/recommendations.md");
     let page = fs::read_to_string(&path).expect("the document");
     let (text, _) = page.rsplit_once("---:|\n").expect("the document ends with the table");
     assert_stored(&path, &format!("{text}---:|\n{table}"));

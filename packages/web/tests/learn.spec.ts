@@ -115,7 +115,7 @@ test("a slider can be dragged with the mouse", async ({ page }, { annotations })
 });
 
 test("each link of the lecture shows a result", async ({ page }) => {
-  const links = readFileSync(`${PROJECT}/docs/teaching.md`, "utf8").match(/(?<=`)#\/[^`]+/g) ?? [];
+  const links = readFileSync(`${PROJECT}/docs/guides/teaching.md`, "utf8").match(/(?<=`)#\/[^`]+/g) ?? [];
   expect(links.length).toBeGreaterThan(10);
   for (const link of links) {
     await page.goto("about:blank");

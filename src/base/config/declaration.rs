@@ -1,5 +1,5 @@
 //! Declares the tables of a scenario. The reader, its error messages, the JSON schema and the tables of
-//! `docs/scenario.md` follow from the declaration.
+//! `docs/reference/scenario.md` follow from the declaration.
 
 use std::marker::PhantomData;
 use std::ops::Bound;

@@ -4,7 +4,7 @@
 //! server share a second connection. A connection with nothing to deliver has no state, so the fast path can skip it.
 //!
 //! This module has no events: `simulation/tcp_messages.rs` sends the packets and sets the timers. The timeouts are
-//! those of Linux. `docs/validation.md` compares them with a packet capture.
+//! those of Linux. `docs/reference/validation.md` compares them with a packet capture.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -13,7 +13,7 @@ use crate::model::clients::FailureCause;
 /// Declares [`Metric`]. Each line has an identifier, the name of its column, and its [`Definition`].
 macro_rules! metrics {
     ($($identifier:ident $name:literal => $definition:expr,)+) => {
-        /// A number that a simulation reports. `docs/metrics.md` explains each by the name of its column.
+        /// A number that a simulation reports. `docs/reference/metrics.md` explains each by the name of its column.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
         #[non_exhaustive]
         pub enum Metric {

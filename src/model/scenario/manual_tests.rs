@@ -1,16 +1,17 @@
-//! The tables of keys in `docs/scenario.md` follow from the declarations.
+//! The tables of keys in `docs/reference/scenario.md` and `docs/reference/scenario/` follow from the declarations.
 //!
 //! A comment such as `<!-- keys: Chen -->` names the declared types whose keys the table below it lists. To update all
 //! tables, run `SNAPSHOTS=overwrite cargo test --lib manual`.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
-use std::path::Path;
+use std::fs;
+use std::path::{Path, PathBuf};
 
 use super::Scenario;
 use crate::base::config::{DefaultValue, KeyDeclaration, TableDeclaration, ValueType};
 
-/// The headings below which the tables are, by the names of the declared types.
+/// The links to the headings below which the tables are, by the names of the declared types.
 type Anchors<'a> = BTreeMap<&'a str, String>;
 
 /// The lines of a table of keys.
@@ -44,7 +45,7 @@ fn type_cell(value_type: &ValueType, anchors: &Anchors<'_>) -> String {
             let names =
                 other.table().map(|table| [table.name, table.parts.first().map_or("", |part| part.name)]);
             match names.into_iter().flatten().find_map(|name| anchors.get(name)) {
-                Some(anchor) => format!("[{text}](#{anchor})"),
+                Some(anchor) => format!("[{text}]({anchor})"),
                 None => text.to_owned(),
             }
         }
@@ -65,49 +66,88 @@ fn names_in(line: &str) -> Option<impl Iterator<Item = &str>> {
     Some(line.strip_prefix("<!-- keys: ")?.strip_suffix(" -->")?.split(' '))
 }
 
-fn anchors(manual: &str) -> Anchors<'_> {
-    let (mut anchors, mut anchor) = (Anchors::new(), String::new());
-    for line in manual.lines() {
-        if let Some((_, heading)) = line.split_once("# ").filter(|_| line.starts_with('#')) {
-            let is_kept = |c: &char| c.is_alphanumeric() || "-_ ".contains(*c);
-            anchor = heading.to_lowercase().chars().filter(is_kept).collect::<String>().replace(' ', "-");
-        }
-        for name in names_in(line).into_iter().flatten() {
-            anchors.entry(name).or_insert(anchor.clone());
-        }
-    }
-    anchors
+/// A page of the manual.
+struct Page {
+    /// Relative to the folder of the reference.
+    path: PathBuf,
+    text: String,
 }
 
-/// The manual with current tables. Fails if a declared table is missing.
-fn updated(manual: &str) -> String {
-    let (mut tables, anchors) = (BTreeMap::new(), anchors(manual));
-    collect(&Scenario::declaration(), &mut tables);
-    tables.retain(|_, table| !table.keys.is_empty());
-    let mut missing: Vec<&str> = tables.keys().copied().collect();
-    let mut updated = String::new();
-    let mut lines = manual.lines().peekable();
-    while let Some(line) = lines.next() {
-        let _ = writeln!(updated, "{line}");
-        let Some(names) = names_in(line) else { continue };
-        while lines.next_if(|line| line.starts_with('|') || line.is_empty()).is_some() {}
-        updated.push_str("\n| key | type | default | meaning |\n|---|---|---|---|\n");
-        for name in names {
-            missing.retain(|missing| *missing != name);
-            let table = tables.get(name).unwrap_or_else(|| panic!("no table is declared as {name}"));
-            updated.push_str(&rows(table, &anchors));
+fn reference_folder() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference")
+}
+
+/// The overview, and one page for each table.
+fn pages() -> Vec<Page> {
+    let entries = fs::read_dir(reference_folder().join("scenario")).expect("the folder can be read");
+    let mut paths: Vec<PathBuf> =
+        entries.map(|entry| Path::new("scenario").join(entry.expect("an entry").file_name())).collect();
+    paths.sort_unstable();
+    paths.insert(0, "scenario.md".into());
+    let read = |path: PathBuf| Page { text: fs::read_to_string(reference_folder().join(&path)).expect("a page"), path };
+    paths.into_iter().map(read).collect()
+}
+
+impl Page {
+    /// How this page links to another.
+    fn link_to(&self, other: &Page) -> String {
+        let name = other.path.file_name().expect("a name").to_string_lossy();
+        match [self, other].map(|page| page.path.starts_with("scenario")) {
+            _ if self.path == other.path => String::new(),
+            [false, true] => format!("scenario/{name}"),
+            [true, false] => format!("../{name}"),
+            _ => name.into_owned(),
         }
-        updated.push('\n');
     }
-    assert_eq!(missing, [""; 0], "docs/scenario.md needs <!-- keys: … --> for these tables");
-    updated
+
+    /// The links from this page to all tables. A table on the same page is preferred.
+    fn anchors<'a>(&'a self, pages: &'a [Page]) -> Anchors<'a> {
+        let (mut anchors, mut anchor) = (Anchors::new(), String::new());
+        for page in [self].into_iter().chain(pages) {
+            for line in page.text.lines() {
+                if let Some((_, heading)) = line.split_once("# ").filter(|_| line.starts_with('#')) {
+                    let is_kept = |c: &char| c.is_alphanumeric() || "-_ ".contains(*c);
+                    anchor = heading.to_lowercase().chars().filter(is_kept).collect::<String>().replace(' ', "-");
+                }
+                for name in names_in(line).into_iter().flatten() {
+                    anchors.entry(name).or_insert(format!("{}#{anchor}", self.link_to(page)));
+                }
+            }
+        }
+        anchors
+    }
+
+    /// Its text with current tables.
+    fn updated(&self, tables: &BTreeMap<&str, TableDeclaration>, anchors: &Anchors<'_>) -> String {
+        let mut updated = String::new();
+        let mut lines = self.text.lines().peekable();
+        while let Some(line) = lines.next() {
+            let _ = writeln!(updated, "{line}");
+            let Some(names) = names_in(line) else { continue };
+            while lines.next_if(|line| line.starts_with('|') || line.is_empty()).is_some() {}
+            updated.push_str("\n| key | type | default | meaning |\n|---|---|---|---|\n");
+            for name in names {
+                let table = tables.get(name).unwrap_or_else(|| panic!("no table is declared as {name}"));
+                updated.push_str(&rows(table, anchors));
+            }
+            updated.push('\n');
+        }
+        format!("{}\n", updated.trim_end())
+    }
 }
 
 #[test]
-fn the_tables_of_the_manual_are_up_to_date() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/scenario.md");
-    let manual = std::fs::read_to_string(&path).expect("the manual can be read");
-    snapbox::assert_data_eq!(updated(&manual), snapbox::Data::read_from(&path, None).raw());
+fn the_tables_of_the_manual_are_complete_and_up_to_date() {
+    let (mut tables, pages) = (BTreeMap::new(), pages());
+    collect(&Scenario::declaration(), &mut tables);
+    tables.retain(|_, table| !table.keys.is_empty());
+    for page in &pages {
+        let anchors = page.anchors(&pages);
+        let missing: Vec<&str> = tables.keys().copied().filter(|name| !anchors.contains_key(name)).collect();
+        assert_eq!(missing, [""; 0], "docs/reference/scenario/ needs <!-- keys: … --> for these tables");
+        let stored = snapbox::Data::read_from(&reference_folder().join(&page.path), None).raw();
+        snapbox::assert_data_eq!(page.updated(&tables, &anchors), stored);
+    }
 }
 
 /// Everything that follows from the declaration of a detector.

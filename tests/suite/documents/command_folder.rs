@@ -14,13 +14,14 @@ enum Source {
     Command(&'static str),
     /// It is a file or folder of the project.
     Project(&'static str),
-    /// It is the first TOML block of the README.
-    Readme,
+    /// It consists of the TOML blocks of a document.
+    Page(&'static str),
 }
 
 /// Files that the commands in the documentation name and readers have.
-const FILES: [(&str, Source); 11] = [
-    ("cluster.toml", Source::Readme),
+const FILES: [(&str, Source); 12] = [
+    ("cluster.toml", Source::Page("README.md")),
+    ("web.toml", Source::Page("docs/guides/write-a-scenario.md")),
     ("my.toml", Source::Command("hbsim new my.toml")),
     ("other.toml", Source::Command("hbsim show ties > other.toml")),
     ("mine.toml", Source::Command("hbsim show kubernetes-node > mine.toml")),
@@ -93,10 +94,10 @@ impl<'a> CommandFolder<'a> {
                     assert_eq!(output.code, Some(0), "{command}: {}", output.stdout);
                 }
                 Source::Project(path) => copy(&project().join(path), &target),
-                Source::Readme => {
-                    let readme = fs::read_to_string(project().join("README.md")).expect("it can be read");
-                    let scenario = readme.split("```").find_map(|block| block.strip_prefix("toml\n"));
-                    fs::write(target, scenario.expect("a scenario")).expect("it can be written");
+                Source::Page(path) => {
+                    let page = fs::read_to_string(project().join(path)).expect("it can be read");
+                    let scenario: String = page.split("```").filter_map(|block| block.strip_prefix("toml\n")).collect();
+                    fs::write(target, scenario).expect("it can be written");
                 }
             }
         }
