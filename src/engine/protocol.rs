@@ -33,5 +33,4 @@ pub use latency::Latency;
 pub(crate) use observers::{Authority, ObserverGroup, Watches};
 pub(crate) use opinion::{Opinion, SuspicionReason};
 pub(crate) use payloads::PayloadId;
-
 pub(crate) use topology::{MESSAGE_BYTES, MonitorLease, Properties, Topology};

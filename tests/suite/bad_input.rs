@@ -33,15 +33,12 @@ mod mutations;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
-use std::time::Duration;
 
+use cpu_time::ThreadTime;
 use hbsim::internals::{Document, Scenario, Sweep};
 
 use crate::golden::{difference, must_all_agree};
-use crate::program::{ProgramOutput, project, run, scratch, utf8, with_memory_limit};
-
-/// The longest time in which an error must be found, on a busy machine. Debug builds are slower.
-const TIME_LIMIT: Duration = Duration::from_secs(if cfg!(debug_assertions) { 30 } else { 5 });
+use crate::program::{CPU_LIMIT_S, ProgramOutput, project, run, scratch, utf8, with_limits};
 
 /// The folder of the cases and of the files that they name.
 const FOLDER: &str = "tests/data/bad";
@@ -88,7 +85,7 @@ fn errors_of(name: &str, text: &str) -> String {
 
 /// Runs hbsim with invalid input. It must exit with 2, quickly, with a readable message and no other output.
 fn assert_rejected(name: &str, arguments: &[&str]) -> ProgramOutput {
-    let output = within_time_limit(name, || run(&mut with_memory_limit(arguments)));
+    let output = run(&mut with_limits(arguments));
     assert_eq!(output.code, Some(2), "{name}\n{}{}", output.stdout, output.stderr);
     assert_eq!(output.stdout, "", "{name}");
     for words in ["internal error:", "panicked"] {
@@ -96,15 +93,6 @@ fn assert_rejected(name: &str, arguments: &[&str]) -> ProgramOutput {
     }
     assert_readable(name, &output.stderr);
     output
-}
-
-fn within_time_limit<T>(name: &str, action: impl FnOnce() -> T) -> T {
-    #[allow(clippy::disallowed_types, reason = "the limit is real time")]
-    let start = std::time::Instant::now();
-    let result = action();
-    let elapsed = start.elapsed();
-    assert!(elapsed < TIME_LIMIT, "{name} took {elapsed:?}");
-    result
 }
 
 /// Error messages are short and contain no control characters, which could change the terminal.
@@ -168,7 +156,9 @@ fn each_error_gives_one_message_with_its_place() {
     let cases = cases();
     let mut failures = Vec::new();
     for (name, text) in &cases {
-        let errors = within_time_limit(name, || errors_of(name, text));
+        let start = ThreadTime::now();
+        let errors = errors_of(name, text);
+        assert!(start.elapsed().as_secs() < CPU_LIMIT_S, "{name} needs too much processor time");
         assert_readable(name, &errors);
         if let Some(difference) = first_difference(text, &messages(&format!("{name}.toml"), &errors)) {
             failures.push(format!("{name}: {difference}\n{errors}"));

@@ -28,7 +28,8 @@ struct Diagram(BTreeMap<String, usize>);
 
 impl Diagram {
     fn read() -> Diagram {
-        let page = fs::read_to_string(project().join("docs/internals/architecture.md")).expect("the document");
+        let page =
+            fs::read_to_string(project().join("docs/internals/architecture.md")).expect("the document");
         let (mut rows, mut folder) = (BTreeMap::new(), "");
         for (row, line) in page.lines().enumerate() {
             let cells: Vec<&str> = line.split('│').map(str::trim).collect();

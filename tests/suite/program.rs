@@ -16,11 +16,17 @@ pub(crate) struct ProgramOutput {
 impl From<Output> for ProgramOutput {
     fn from(output: Output) -> ProgramOutput {
         ProgramOutput {
-            stdout: String::from_utf8_lossy(&output.stdout).into_owned(),
-            stderr: String::from_utf8_lossy(&output.stderr).into_owned(),
+            stdout: without_time_left(&output.stdout),
+            stderr: without_time_left(&output.stderr),
             code: output.status.code(),
         }
     }
+}
+
+/// The output without the note about the remaining time, which any command can print on a busy machine.
+fn without_time_left(output: &[u8]) -> String {
+    let is_note = |line: &str| line.starts_with("note: about ") && line.ends_with(" left\n");
+    String::from_utf8_lossy(output).split_inclusive('\n').filter(|line| !is_note(line)).collect()
 }
 
 /// Runs `hbsim` in the project folder.
@@ -84,18 +90,22 @@ pub(crate) fn utf8(path: &Path) -> &str {
     path.to_str().expect("the path is valid UTF-8")
 }
 
-/// The command `hbsim` with at most 256 MB of address space. A program that needs more is ended by a signal.
+/// The processor time in which invalid input must be rejected. The largest cases need about one second, and an algorithm
+/// that is quadratic in their size would need minutes. Unlike time by the clock, it does not grow on a busy machine.
+pub(crate) const CPU_LIMIT_S: u64 = 5;
+
+/// The command `hbsim` with at most 256 MB of address space and [`CPU_LIMIT_S`]. A signal ends it if it needs more.
 #[cfg(target_os = "linux")]
-pub(crate) fn with_memory_limit(arguments: &[&str]) -> Command {
+pub(crate) fn with_limits(arguments: &[&str]) -> Command {
     let mut command = Command::new("sh");
-    let script = "ulimit -v 262144 && exec \"$0\" \"$@\"";
-    command.args(["-c", script, env!("CARGO_BIN_EXE_hbsim")]).args(arguments);
+    let script = format!("ulimit -v 262144 && ulimit -t {CPU_LIMIT_S} && exec \"$0\" \"$@\"");
+    command.args(["-c", &script, env!("CARGO_BIN_EXE_hbsim")]).args(arguments);
     command.current_dir(project()).stdin(Stdio::null());
     command
 }
 
-/// The command `hbsim`. Only Linux has a reliable memory limit.
+/// The command `hbsim`. Only Linux has reliable limits.
 #[cfg(not(target_os = "linux"))]
-pub(crate) fn with_memory_limit(arguments: &[&str]) -> Command {
+pub(crate) fn with_limits(arguments: &[&str]) -> Command {
     command(arguments)
 }

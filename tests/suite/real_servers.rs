@@ -249,7 +249,11 @@ fn presets_agree_with_the_samples_except_for_the_documented_differences() {
         page.split("\n#").find(|section| section.starts_with("## Remaining differences")).expect("it exists");
     let listed =
         section.lines().filter_map(|line| Some(line.strip_prefix("| `")?.split_once('`')?.0.to_owned()));
-    assert_eq!(differences, listed.collect(), "docs/reference/validation.md must list exactly the differences");
+    assert_eq!(
+        differences,
+        listed.collect(),
+        "docs/reference/validation.md must list exactly the differences"
+    );
     let all = table.lines().count() - 1;
     let result = format!("{} of {all} comparisons", all - differences.len());
     assert!(page.contains(&result), "docs/reference/validation.md must say: {result}");

@@ -84,7 +84,10 @@ fn pages() -> Vec<Page> {
         entries.map(|entry| Path::new("scenario").join(entry.expect("an entry").file_name())).collect();
     paths.sort_unstable();
     paths.insert(0, "scenario.md".into());
-    let read = |path: PathBuf| Page { text: fs::read_to_string(reference_folder().join(&path)).expect("a page"), path };
+    let read = |path: PathBuf| Page {
+        text: fs::read_to_string(reference_folder().join(&path)).expect("a page"),
+        path,
+    };
     paths.into_iter().map(read).collect()
 }
 
@@ -107,7 +110,8 @@ impl Page {
             for line in page.text.lines() {
                 if let Some((_, heading)) = line.split_once("# ").filter(|_| line.starts_with('#')) {
                     let is_kept = |c: &char| c.is_alphanumeric() || "-_ ".contains(*c);
-                    anchor = heading.to_lowercase().chars().filter(is_kept).collect::<String>().replace(' ', "-");
+                    anchor =
+                        heading.to_lowercase().chars().filter(is_kept).collect::<String>().replace(' ', "-");
                 }
                 for name in names_in(line).into_iter().flatten() {
                     anchors.entry(name).or_insert(format!("{}#{anchor}", self.link_to(page)));

@@ -3,7 +3,7 @@
 use std::fs;
 
 use super::{assert_rejected, messages};
-use crate::program::{run, scratch, utf8, with_memory_limit};
+use crate::program::{run, scratch, utf8, with_limits};
 
 /// A valid scenario.
 const GOOD: &str = "cluster.nodes = 20\ntopology.kind = \"centralized\"\ndetector.kind = \"misses\"\n";
@@ -199,7 +199,7 @@ fn a_simulation_that_is_too_large_is_rejected_before_it_takes_memory() {
         let file = folder.join(format!("{name}.toml"));
         fs::write(&file, text).expect("the file can be written");
         for command in ["run", "check"] {
-            let output = run(&mut with_memory_limit(&[command, utf8(&file), "--memory", "1GB"]));
+            let output = run(&mut with_limits(&[command, utf8(&file), "--memory", "1GB"]));
             assert_eq!(output.code, Some(2), "{command} {name}: {}", output.stderr);
             assert!(output.stderr.contains(words), "{command} {name}: {}", output.stderr);
         }

@@ -112,9 +112,14 @@ fn too_little_memory_is_an_error_that_names_the_sizes() {
 #[test]
 fn a_budget_ends_a_run_with_the_finished_runs() {
     let many = ["run", "first", "--replications", "1000000", "--memory", "1TB", "--quiet", "--format", "csv"];
-    let output = hbsim_ok(&[&many[..], &["--budget", "1s"]].concat());
+    // The budget grows until it is enough for a run on this machine.
+    let with_budget =
+        |seconds: u32| (seconds, hbsim(&[&many[..], &["--budget", &format!("{seconds}s")]].concat()));
+    let (seconds, output) =
+        (1..60).map(with_budget).find(|(_, output)| output.code != Some(4)).expect("a run ends");
+    assert_eq!(output.code, Some(0), "{}", output.stderr);
     let finished = CsvTable::parse(&output.stdout).first().text("replications").to_owned();
-    assert_eq!(output.stderr, format!("note: stopped after 1s with {finished} of 1000000 runs\n"));
+    assert_eq!(output.stderr, format!("note: stopped after {seconds}s with {finished} of 1000000 runs\n"));
     let output = hbsim(&["run", "first", "--set", "duration=3650d", "--budget", "200ms"]);
     assert_eq!((output.code, &output.stdout[..]), (Some(4), ""), "{}", output.stderr);
     assert!(

@@ -96,7 +96,8 @@ impl<'a> CommandFolder<'a> {
                 Source::Project(path) => copy(&project().join(path), &target),
                 Source::Page(path) => {
                     let page = fs::read_to_string(project().join(path)).expect("it can be read");
-                    let scenario: String = page.split("```").filter_map(|block| block.strip_prefix("toml\n")).collect();
+                    let scenario: String =
+                        page.split("```").filter_map(|block| block.strip_prefix("toml\n")).collect();
                     fs::write(target, scenario).expect("it can be written");
                 }
             }

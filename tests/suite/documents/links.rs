@@ -14,7 +14,13 @@ fn prose(path: &Path) -> String {
 /// The anchor that GitHub gives to a heading.
 fn anchor(line: &str) -> Option<String> {
     let heading = line.strip_prefix('#')?.trim_start_matches('#').trim().to_lowercase();
-    Some(heading.chars().filter(|c| c.is_alphanumeric() || "-_ ".contains(*c)).collect::<String>().replace(' ', "-"))
+    Some(
+        heading
+            .chars()
+            .filter(|c| c.is_alphanumeric() || "-_ ".contains(*c))
+            .collect::<String>()
+            .replace(' ', "-"),
+    )
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Several processes run the same sweep at the same time. One of them works, and the others wait.
 
+use std::io::{BufRead, BufReader};
 use std::time::Duration;
 
 use super::{RESUME, TestFolder, assert_same_files};
@@ -31,8 +32,8 @@ fn all_processes_succeed_with_the_same_results() {
 #[cfg(unix)]
 fn a_waiting_process_says_so_and_can_be_interrupted() {
     let folder = TestFolder::new("concurrent-waiting");
-    // Long enough that the first process is still running when the second one starts.
-    let long = "sweep small.toml --out out --resume --threads 1 --set duration=4h --replications 200";
+    // This would take hours.
+    let long = "sweep small.toml --out out --resume --threads 1 --set duration=1d --replications 10000";
     let mut first = folder.start(long);
     while folder.runs("out.journal") == 0 {
         std::thread::sleep(Duration::from_millis(5));
@@ -41,14 +42,14 @@ fn a_waiting_process_says_so_and_can_be_interrupted() {
     assert_eq!(without_resume.code, Some(2), "{}", without_resume.stderr);
     let help = "use --resume to continue, or delete the file";
     assert!(without_resume.stderr.contains(help), "{}", without_resume.stderr);
-    let second = folder.start(long);
-    std::thread::sleep(Duration::from_millis(300));
+    let mut second = folder.start(long);
+    let mut errors = BufReader::new(second.stderr.take().expect("a pipe")).lines();
+    let message = "another process is writing out.journal; waiting until it ends";
+    let is_waiting = errors.any(|line| line.expect("it is text").contains(message));
     super::interruptions::send_signal("INT", &second);
     let second = wait(second);
-    assert_eq!(second.code, Some(130), "{}", second.stderr);
-    let message = "another process is writing out.journal; waiting until it ends";
-    assert!(second.stderr.contains(message), "{}", second.stderr);
     first.kill().expect("it can be killed");
     let _ = first.wait();
+    assert!(is_waiting && second.code == Some(130), "{:?}", second.code);
     assert!(folder.runs("out.journal") > 0, "the journal still exists");
 }

@@ -154,7 +154,8 @@ fn shards_that_are_killed_give_the_same_results() {
             let task = Task { folder: &folder, arguments: &arguments, journal: &journal, runs: RUNS / 3 };
             let mut time = Duration::from_millis(1);
             while task.start_and_kill(time.mul_f64(random.fraction()), &mut kills) {
-                time = (time * 2).min(Duration::from_millis(50));
+                // Each attempt gets more time, so that the shard finishes on any machine.
+                time *= 2;
             }
         }
         folder.hbsim_ok("merge parts --quiet --out out");

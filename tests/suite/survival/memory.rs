@@ -2,6 +2,9 @@
 #![cfg(target_os = "linux")]
 
 use std::fs;
+use std::io::{self, Write};
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
 use std::thread::sleep;
 use std::time::Duration;
 
@@ -19,21 +22,42 @@ detector = { kind = "timeout", timeout = "3s" }
 /// The largest memory, in bytes, that a combination may add.
 const MAX_PER_COMBINATION: f64 = 600.0;
 
+/// The two ends of a connection. Writing to the second blocks until the first is read.
+fn full_socket() -> (UnixStream, UnixStream) {
+    let (reader, mut writer) = UnixStream::pair().expect("a connection");
+    writer.set_nonblocking(true).expect("it need not block");
+    while writer.write(&[0]).is_ok() {}
+    writer.set_nonblocking(false).expect("it can block");
+    (reader, writer)
+}
+
 /// The peak memory of a sweep with this number of combinations, in bytes.
 fn peak_memory(folder: &TestFolder, combinations: usize, options: &str) -> f64 {
     folder.clear();
     let step = 0.5 / combinations as f64;
     let mut command = folder.command(&format!("sweep small.toml --quiet {options}"));
     command.args(["--sweep", &format!("network.loss=0..{:.9} step {step:.9}", 0.5 - step)]);
+    // The program cannot print its report and end before its memory was read, however slow this test is.
+    let (mut reader, full) = full_socket();
+    let waits_for_results = options == "--out out";
+    if waits_for_results {
+        command.stdout(OwnedFd::from(full));
+    }
     let mut child = command.spawn().expect("hbsim can be started");
+    drop(command);
     let status = format!("/proc/{}/status", child.id());
-    let mut peak = 0.0;
-    while child.try_wait().expect("the state of the process").is_none() {
+    let (mut peak, mut is_done) = (0.0, false);
+    while !is_done {
+        sleep(Duration::from_millis(2));
+        is_done =
+            folder.path("out").exists() || child.try_wait().expect("the state of the process").is_some();
         let status = fs::read_to_string(&status).unwrap_or_default();
         let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"));
         let kibibytes = line.and_then(|rest| rest.trim().trim_end_matches(" kB").parse::<f64>().ok());
         peak = kibibytes.map_or(peak, |kibibytes| kibibytes * 1024.0);
-        sleep(Duration::from_millis(2));
+    }
+    if waits_for_results {
+        io::copy(&mut reader, &mut io::sink()).expect("the report can be read");
     }
     assert!(child.wait().expect("the process ended").success());
     peak
