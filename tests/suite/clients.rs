@@ -371,9 +371,20 @@ fn false_downtime_nanos(output: &EngineOutput, warmup: Time) -> u128 {
 }
 
 #[test]
+fn in_scenarios_with_faults_the_history_has_the_false_downtime_and_clients_change_no_digest() {
+    assert!(compare_with_and_without_clients("faults/") > 5);
+}
+
+#[test]
+#[ignore = "long: run by .ci/nightly"]
 fn in_all_scenarios_the_history_has_the_false_downtime_and_clients_change_no_digest() {
+    assert!(compare_with_and_without_clients("") > 40);
+}
+
+/// Returns how many of the scenarios in a folder have false downtime.
+fn compare_with_and_without_clients(folder: &str) -> u32 {
     let mut with_downtime = 0;
-    for name in golden::scenarios() {
+    for name in golden::scenarios().into_iter().filter(|path| path.starts_with(folder)) {
         let ((scenario, with_clients), (_, as_shipped)) =
             (simulate(&name, &["clients.rate=1/s"]), simulate(&name, &[]));
         let expected = as_shipped.outcome.false_downtime_nanos;
@@ -382,7 +393,7 @@ fn in_all_scenarios_the_history_has_the_false_downtime_and_clients_change_no_dig
         assert_eq!(with_clients.counted_messages, as_shipped.counted_messages, "{name} keeps its fast path");
         with_downtime += u32::from(expected > 0);
     }
-    assert!(with_downtime > 40, "{with_downtime}");
+    with_downtime
 }
 
 #[test]

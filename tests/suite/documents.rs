@@ -56,7 +56,17 @@ const NOT_RUN: [(&str, &str); 15] = [
 ];
 
 /// The start of each command that takes more than a few seconds.
-const LONG: [&str; 2] = ["hbsim compare same-crashes", "hbsim compare systems"];
+const LONG: [&str; 9] = [
+    "hbsim compare same-crashes",
+    "hbsim compare systems",
+    "hbsim run cassandra",
+    "hbsim run etcd-raft --set",
+    "hbsim run kubernetes-node --set node-monitor",
+    "hbsim tune etcd-lease",
+    "hbsim tune first",
+    "hbsim tune kafka-consumer --nodes",
+    "hbsim tune kubernetes-node",
+];
 
 /// Folders with documents, besides the project folder.
 const FOLDERS: [&str; 6] = ["docs", "packages/python", "results", "examples", "benches", "notebooks"];

@@ -22,10 +22,37 @@ fn compare_both_ways(scenario: &Scenario, description: &str) -> EngineOutput {
     fast
 }
 
+/// Built-in scenarios in which the fast path counts most heartbeats.
+const MOSTLY_COUNTED: [&str; 13] = [
+    "first",
+    "kubernetes-node",
+    "kafka-consumer",
+    "haproxy",
+    "haproxy-http",
+    "elasticsearch",
+    "redis-sentinel",
+    "bfd",
+    "docker-swarm",
+    "akka-remote",
+    "peers",
+    "hierarchical",
+    "leader",
+];
+
 #[test]
 fn built_in_scenarios_have_the_same_results_and_most_heartbeats_are_counted() {
+    compare_built_in_scenarios(|name| MOSTLY_COUNTED.contains(&name));
+}
+
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn all_built_in_scenarios_have_the_same_results() {
+    compare_built_in_scenarios(|_| true);
+}
+
+fn compare_built_in_scenarios(is_compared: fn(&str) -> bool) {
     let mut counted_shares = BTreeMap::new();
-    for built_in in built_in::all_scenarios() {
+    for built_in in built_in::all_scenarios().filter(|built_in| is_compared(built_in.name())) {
         let document = Document::parse(built_in.path, built_in.text).expect("it is TOML");
         let scenario = Scenario::read(&document, built_in.input_files()).expect("it is valid");
         if !scenario.topology_properties().has_exchanges {
@@ -35,21 +62,7 @@ fn built_in_scenarios_have_the_same_results_and_most_heartbeats_are_counted() {
         let share = result.counted_messages as f64 / result.traffic.sent.iter().sum::<u64>() as f64;
         counted_shares.insert(built_in.name(), share);
     }
-    for name in [
-        "first",
-        "kubernetes-node",
-        "kafka-consumer",
-        "haproxy",
-        "haproxy-http",
-        "elasticsearch",
-        "redis-sentinel",
-        "bfd",
-        "docker-swarm",
-        "akka-remote",
-        "peers",
-        "hierarchical",
-        "leader",
-    ] {
+    for name in MOSTLY_COUNTED {
         assert!(counted_shares[name] > 0.7, "{name}: {counted_shares:#?}");
     }
 }
@@ -183,13 +196,13 @@ fn compare_random_scenarios(numbers: Range<u64>) {
 
 #[test]
 fn random_scenarios_have_the_same_results() {
-    compare_random_scenarios(0..900);
+    compare_random_scenarios(0..300);
 }
 
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn many_more_random_scenarios_have_the_same_results() {
-    compare_random_scenarios(900..20_900);
+    compare_random_scenarios(300..20_900);
 }
 
 #[test]

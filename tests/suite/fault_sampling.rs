@@ -95,6 +95,14 @@ fn program() -> &'static Path {
 }
 
 #[test]
+fn the_sampled_rate_agrees_with_long_runs_for_monitors() {
+    for (_, cluster) in CLUSTERS.iter().filter(|(name, _)| ["centralized", "three monitors"].contains(name)) {
+        Experiment::new(program(), cluster).assert_agreement();
+    }
+}
+
+#[test]
+#[ignore = "long: run by .ci/nightly"]
 fn the_sampled_rate_agrees_with_long_runs_for_every_topology() {
     for (_, cluster) in CLUSTERS {
         Experiment::new(program(), cluster).assert_agreement();

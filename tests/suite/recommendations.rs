@@ -61,11 +61,25 @@ fn texts(list: &Value) -> Vec<&str> {
     list.as_array().expect("a list").iter().map(|text| text.as_str().expect("a text")).collect()
 }
 
+/// The quickest questions whose answers are to keep the settings, to change them, and that there are none.
 #[test]
 fn answers_to_operators_change_only_what_misses_a_goal_and_do_not_contradict_themselves() {
+    check_answers(|system| ["zookeeper-session", "haproxy", "bfd"].contains(&system));
+}
+
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn the_answers_to_all_operators_do_the_same() {
+    check_answers(|_| true);
+}
+
+fn check_answers(is_asked: fn(&str) -> bool) {
     for (question, expected) in QUESTIONS {
         let words: Vec<&str> = question.split(' ').collect();
         let [system, nodes, conditions, detect, rate] = words[..] else { panic!("{question}") };
+        if !is_asked(system) {
+            continue;
+        }
         let cluster = [system, "--nodes", nodes, "--in", conditions];
         let goals = ["--detect", detect, "--false-positives", rate, "--format", "json"];
         let output = hbsim(&[&["tune"], &cluster[..], &goals].concat());
@@ -92,9 +106,19 @@ fn answers_to_operators_change_only_what_misses_a_goal_and_do_not_contradict_the
     }
 }
 
-/// Here false positives are frequent enough to count, also those by coincidences.
 #[test]
-fn the_upper_limits_of_presets_are_close_to_counted_false_positives_and_never_lower() {
+fn the_upper_limits_of_vrrp_are_close_to_counted_false_positives_and_never_lower() {
+    check_upper_limits(|system| system == "vrrp");
+}
+
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn the_upper_limits_of_other_presets_are_close_to_counted_false_positives_and_never_lower() {
+    check_upper_limits(|system| system != "vrrp");
+}
+
+/// Here false positives are frequent enough to count, also those by coincidences.
+fn check_upper_limits(is_checked: fn(&str) -> bool) {
     let outages = |mtbf, length| {
         format!("[[faults]]\nname='a'\nkind='partition'\nisolate='each'\nmtbf='{mtbf}'\nfor='{length}'\n")
     };
@@ -129,6 +153,9 @@ fn the_upper_limits_of_presets_are_close_to_counted_false_positives_and_never_lo
         ),
     ] {
         let (system, change) = system.split_once(' ').unwrap_or((system, "seed=1"));
+        if !is_checked(system) {
+            continue;
+        }
         let conditions = format!("name='test'\nloss={loss}\n{faults}");
         let arguments = [
             "tune",

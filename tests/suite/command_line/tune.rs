@@ -48,7 +48,7 @@ fn without_a_recommendation_the_missed_goal_and_a_way_out_are_named() {
 
 #[test]
 fn goals_that_are_not_shown_are_not_met() {
-    for (arguments, reason) in [
+    assert_not_met(&[
         (
             "monitor-dies --detect 16s --over detector.misses=3,4 --nodes 50 --replications 4",
             "of the crashes are never detected",
@@ -57,6 +57,16 @@ fn goals_that_are_not_shown_are_not_met() {
             "first --detect 10s --nodes 50 --replications 4 --set faults.0.for=1ms --over topology.interval=1s",
             "100 % of the crashes",
         ),
+        ("swim --nodes 10 --detect max<1m --over topology.interval=1s", "no simulation shows a maximum"),
+        ("kubernetes-node --nodes 20 --detect 30s --false-positives 1/week", "HTTP/2"),
+        ("kubernetes-node --nodes 20 --detect 2s", "The fastest advisable setting that was found needs"),
+    ]);
+}
+
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn no_goal_is_met_if_heartbeats_do_not_get_through() {
+    assert_not_met(&[
         (
             "first --false-positives 1/day --set topology.capacity.per_message=1s --nodes 30",
             "than the monitor can process",
@@ -65,10 +75,12 @@ fn goals_that_are_not_shown_are_not_met() {
             "first --nodes 30 --detect 10s --false-positives 1/day --set network.loss=1.0 --over topology.interval=1s",
             "lost or late heartbeats",
         ),
-        ("swim --nodes 10 --detect max<1m --over topology.interval=1s", "no simulation shows a maximum"),
-        ("kubernetes-node --nodes 20 --detect 30s --false-positives 1/week", "HTTP/2"),
-        ("kubernetes-node --nodes 20 --detect 2s", "The fastest advisable setting that was found needs"),
-    ] {
+    ]);
+}
+
+/// Each row has the arguments, and words of the reason.
+fn assert_not_met(rows: &[(&str, &str)]) {
+    for (arguments, reason) in rows {
         let output = tune(arguments);
         let text = output.stdout.replace('\n', " ");
         assert!(
@@ -128,6 +140,7 @@ fn without_goals_the_current_settings_are_reviewed() {
 
 /// After an outage of 1.7 s, TCP sends again only 3.3 s after its start. The followers then often elect another leader.
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn an_outage_that_causes_an_election_is_not_survived() {
     let outage = &result("etcd-raft --set election-timeout=3400")["current"]["survives_outage_s"];
     assert!(outage.as_f64().is_some_and(|seconds| (1.0..1.7).contains(&seconds)), "{outage}");
@@ -186,6 +199,7 @@ fn the_recommended_scenario_can_be_run() {
 }
 
 #[test]
+#[ignore = "long: run by .ci/nightly"]
 fn simulated_results_do_not_depend_on_the_threads() {
     let [one, two] =
         [1, 2].map(|threads| result(&format!("cassandra --nodes 6 --detect 30s --threads {threads}")));

@@ -25,7 +25,7 @@ fn finished_runs_are_kept_and_the_message_says_how_to_continue() {
         ("INT", SWEEP, "sweep small.toml --shard 1/1 --out parts", "parts/1-of-1.part"),
         ("INT", run, "run small.toml --out out", "out.journal"),
         ("TERM", run, "compare small.toml small.toml --set duration=8m --out out", "out.journal"),
-        ("INT", run, "tune small.toml --set faults.0.for=1m --detect mean<9s --out out", "out.journal"),
+        ("INT", run, "tune small.toml --in quiet --set faults.0.for=1m --out out", "out.journal"),
     ] {
         let folder = TestFolder::with_scenario("interruptions", scenario);
         let is_shard = journal.starts_with("parts");
