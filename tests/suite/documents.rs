@@ -37,7 +37,7 @@ use crate::golden::is_rewriting;
 use crate::program::{hbsim, project};
 
 /// The start of each command that is not run, and the reason.
-const NOT_RUN: [(&str, &str); 15] = [
+const NOT_RUN: [(&str, &str); 16] = [
     ("packages/web/build", "a step of .ci/web"),
     ("HBSIM_PLAYGROUND=", "needs the page, which .ci/web builds"),
     (".ci/", "runs this test, or takes many minutes"),
@@ -49,6 +49,7 @@ const NOT_RUN: [(&str, &str); 15] = [
     ("hbsim run first --set topology.kind=pull --set 'faults=[{kind=\"deaf\"", "contributing.rs runs it"),
     ("hbsim run first --set 'network.latency={kind=\"detour\"", "contributing.rs runs it"),
     ("cargo test", "runs this test"),
+    ("CARGO_INCREMENTAL=", "runs this test"),
     ("SNAPSHOTS=", "changes stored results"),
     ("cargo run --release --manifest-path benches/", "takes minutes; a step of .ci/nightly"),
     ("ping ", "takes an hour and needs a network"),
