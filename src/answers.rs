@@ -1,6 +1,6 @@
 //! What results say: one [`Report`](formats::Report) for each command, and the files of `--out`.
 //!
-//! Each command has a module of its name. For example, the first sentences of `hbsim run` are in `run/answer.rs`. The
+//! Each command has a module of its name. For example, the first sentences of `hbsim run` are in `run/headline.rs`. The
 //! other modules are parts that several answers share. [`formats`] writes any report as text, HTML, JSON or CSV.
 //!
 //! It uses the results of `analysis` and all folders below, but never simulates. So stored results give the same answer
@@ -18,12 +18,12 @@ mod expectations;
 mod explain;
 pub(crate) mod formats;
 mod long_term;
+mod metric_columns;
 mod pareto;
 mod portable_scenario;
 mod predictions;
 mod run;
 mod setup;
-mod summary;
 mod sweep;
 #[cfg(test)]
 mod tests;
@@ -37,14 +37,14 @@ pub(crate) use compare::{comparison_report, differences_table};
 pub(crate) use conditions::{RateChange, conditions_notes};
 pub(crate) use expectations::check_expectation;
 pub(crate) use explain::Explanation;
+pub use metric_columns::Summary;
+pub(crate) use metric_columns::{CsvColumns, write_runs_csv};
 pub(crate) use portable_scenario::write_scenario;
 pub(crate) use predictions::{SystemPrediction, predicted_detection, predictions_report};
 pub(crate) use run::RunReport;
 pub(crate) use run::chart_data::ChartData;
 pub(crate) use run::files::RunFiles;
 pub(crate) use setup::few_runs_remark;
-pub use summary::Summary;
-pub(crate) use summary::{CsvColumns, write_runs_csv};
 pub(crate) use sweep::{CellColumns, CellRow, SweepReport};
 pub(crate) use timeline::{Replay, Timeline};
 pub(crate) use trace::Trace;

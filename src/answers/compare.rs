@@ -8,7 +8,7 @@ pub(crate) use rows::differences_table;
 
 use std::fmt;
 
-use super::summary::Summary;
+use super::Summary;
 use crate::answers::formats::Block;
 use crate::base::units::numbers::counted;
 use crate::base::units::time::Time;

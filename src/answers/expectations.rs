@@ -1,6 +1,6 @@
 //! Checks the expectations of a scenario, using the less favourable end of each 95 % interval.
 
-use super::summary::Summary;
+use super::Summary;
 use crate::base::statistics::{Estimate, Interval, observations_to_bound};
 use crate::base::units::numbers::{format_number, format_seconds};
 use crate::model::metrics::{CrashDuration, DetectedBy, Metric, MetricFormula, Statistic};

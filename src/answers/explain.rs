@@ -2,10 +2,10 @@
 
 use serde::Serialize;
 
+use super::Summary;
 use super::charts::interval_text;
 use super::predicted_detection;
 use super::setup::{cluster_text, conditions_text};
-use super::summary::Summary;
 use crate::analysis::theory::{
     ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit, theory_claims,
 };

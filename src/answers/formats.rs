@@ -2,15 +2,17 @@
 
 mod assets;
 pub(crate) mod chart;
-mod data;
+mod chart_json;
+mod csv_and_json;
 mod html;
-mod json;
 #[cfg(test)]
 mod tests;
 mod text;
 mod text_chart;
 
-pub(crate) use data::{DataColumn, DataFormat, DataTable, DataWriter, column_name, serialize_precisely};
+pub(crate) use csv_and_json::{
+    DataColumn, DataFormat, DataTable, DataWriter, column_name, serialize_precisely,
+};
 pub(crate) use text::{WIDTH, push_wrapped, wrap_text};
 
 use std::{fmt, io};

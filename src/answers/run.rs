@@ -1,12 +1,12 @@
 //! What the runs of one scenario say.
 
-mod answer;
 pub(super) mod chart_data;
 mod charts;
 mod clients;
 mod distribution;
 mod facts;
 pub(super) mod files;
+mod headline;
 mod metrics;
 #[cfg(test)]
 mod tests;
@@ -22,7 +22,7 @@ use crate::base::statistics::Estimate;
 use crate::engine::outcome::run_outcome::Cause;
 use crate::model::metrics::{LongTermRate, Metric, RunRecord};
 use crate::model::scenario::Scenario;
-use answer::Question;
+use headline::Question;
 
 /// The causes of wrong opinions in words, and the metrics that count them.
 pub(super) const WRONG_OPINION_CAUSES: [(&str, Metric); Cause::ALL.len()] = [

@@ -4,7 +4,7 @@ mod report;
 
 pub(crate) use report::SweepReport;
 
-use super::summary::Summary;
+use super::Summary;
 use crate::answers::formats::column_name;
 use crate::base::units::numbers::exact_seconds;
 use crate::model::metrics::RunRecord;

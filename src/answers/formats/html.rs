@@ -7,7 +7,7 @@
 use super::assets::{self, Asset};
 use super::chart::Chart;
 use super::text::words;
-use super::{Block, Report, ReportTable, json};
+use super::{Block, Report, ReportTable, chart_json};
 
 /// Formats a report as HTML.
 pub(super) fn to_html(report: &Report) -> String {
@@ -110,7 +110,7 @@ fn write_chart(out: &mut String, chart: &Chart, number: usize) {
         "</p>\n<div class=\"drawing\" role=\"img\" aria-labelledby=\"chart-{number}-title\" \
          aria-describedby=\"chart-{number}-summary\"></div>\n<script type=\"application/json\">"
     ));
-    out.push_str(&json::drawing_json(&chart.drawing));
+    out.push_str(&chart_json::drawing_json(&chart.drawing));
     out.push_str("</script>\n</figure>\n");
 }
 

@@ -4,7 +4,7 @@ use super::assets::{self, SCRIPTS, STYLE};
 use super::chart::{AxisUnit, Chart, Curve, Drawing, NumberAxis, VerticalLine};
 use super::html::to_html;
 use super::text::to_text;
-use super::{Block, Report, ReportTable, Section, json};
+use super::{Block, Report, ReportTable, Section, chart_json};
 
 /// The maximum size of a page in bytes.
 const LIMIT: usize = 1_500_000;
@@ -120,7 +120,7 @@ fn html_escapes_all_texts() {
 #[test]
 fn chart_json_is_html_safe() {
     for text in HOSTILE {
-        let written = json::drawing_json(&curves(text, vec![[0.0, 1.0]]));
+        let written = chart_json::drawing_json(&curves(text, vec![[0.0, 1.0]]));
         assert!(!written.contains(['<', '>', '&', '\u{2028}', '\u{2029}']), "{written}");
         let read: serde_json::Value = serde_json::from_str(&written).expect("it is JSON");
         assert_eq!(read["curves"][0]["name"], text);
@@ -131,7 +131,7 @@ fn chart_json_is_html_safe() {
 #[test]
 fn chart_json_shortens_numbers_and_writes_null() {
     let points = vec![[0.1 + 0.2, f64::NAN], [f64::INFINITY, 1e-9], [1.0 / 3.0, -0.0]];
-    let written = json::drawing_json(&curves("", points));
+    let written = chart_json::drawing_json(&curves("", points));
     assert!(written.contains("\"points\":[[0.3,null],[null,0.000000001],[0.333333333,0]]"), "{written}");
     assert!(written.starts_with(
         "{\"kind\":\"curves\",\"x\":{\"label\":\"\",\"unit\":\"seconds\",\"logarithmic\":false}"
