@@ -141,6 +141,10 @@ fn no_such_scenario(name: &str) -> Error {
         return Error::invalid(format!("{name} is a product, not a scenario"))
             .with_help(format!("use one of its presets:\n{}", presets.trim_end()));
     }
+    // The name may be a path to a file that has moved, or one word of longer names.
+    let stem = name.rsplit('/').next().unwrap_or(name).trim_end_matches(".toml");
+    let has_word = |known: &&str| *known == stem || known.split(['-', '/']).any(|word| word == stem);
+    let similar: Vec<&str> = built_in::all_names().filter(has_word).collect();
     let help = match closest_match(name, built_in::all_names()) {
         _ if built_in::scenarios_in(name).next().is_some() => {
             format!("{name} is a group of scenarios; to compare them, use hbsim compare {name}")
@@ -148,6 +152,7 @@ fn no_such_scenario(name: &str) -> Error {
         _ if built_in::find_conditions(name).is_some() => {
             format!("{name} are conditions; use hbsim run SCENARIO --in {name}")
         }
+        _ if !similar.is_empty() => format!("did you mean {}?", similar.join(" or ")),
         Some(meant) => format!("did you mean {meant}?"),
         None => "hbsim list shows the built-in scenarios; hbsim new creates a new one".to_owned(),
     };

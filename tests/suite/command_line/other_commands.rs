@@ -194,6 +194,8 @@ fn every_command_finds_a_real_system_by_its_short_name() {
     }
     for (name, words) in [
         ("haproxi", "did you mean haproxy?"),
+        ("lease", "did you mean paused-lease-holder or etcd-lease?"),
+        ("scenarios/gc-pauses.toml", "did you mean gc-pauses?"),
         ("systems", "systems is a group of scenarios; to compare them, use hbsim compare systems"),
     ] {
         let output = hbsim_in(&folder, &["run", name]);
