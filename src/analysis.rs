@@ -6,7 +6,7 @@
 //! - [`tuning`] searches for settings that meet goals.
 //! - [`theory`] has formulas, which explain results and check the engine.
 //!
-//! It uses `model`, `engine` and `base`. Its results are numbers, and `answers` finds the words for them. So a change of
+//! It uses `model`, `engine` and `base`. Its results are data, and `answers` makes reports of them. So a change of
 //! wording cannot change a result, and stored runs can be described again without simulating them.
 
 pub(crate) mod cost;

@@ -1,7 +1,8 @@
 //! What results say: one [`Report`](formats::Report) for each command, and the files of `--out`.
 //!
-//! Each command has a module of its name. For example, the first sentences of `hbsim run` are in `run/headline.rs`. The
-//! other modules are parts that several answers share. [`formats`] writes any report as text, HTML, JSON or CSV.
+//! The commands that simulate have a module of their name. For example, the first sentences of `hbsim run` are in
+//! `run/headline.rs`. The other modules are parts that several answers share. [`formats`] writes any report as
+//! text, HTML, JSON or CSV.
 //!
 //! It uses the results of `analysis` and all folders below, but never simulates. So stored results give the same answer
 //! as new ones.

@@ -1,8 +1,8 @@
 //! The command line. Each command has one file, which parses its arguments, calls `commands` and prints.
 //!
-//! Whatever needs a terminal, a clock or signals belongs here. So does `storage`, which keeps results on the disk. It may use
-//! the types of all other folders, but gets its reports only from `commands`. What was decided here would be missing in
-//! the library and in the playground.
+//! Whatever needs a terminal, a clock or signals belongs here. So does `storage`, which keeps results on the disk. It gets its
+//! reports only from `commands`, and never plans or starts runs itself. Logic placed here would be missing in the library
+//! and in the playground.
 //!
 //! Results go to standard output and everything else to standard error, so that a pipe only receives results.
 

@@ -1,9 +1,9 @@
 //! What hbsim can be asked: a [`Request`] goes in, and a [`Report`] comes out. There is one file for each command.
 //!
-//! A command has `analysis` simulate, and `answers` describe the result. It may use every folder except `cli`.
+//! Most have `analysis` simulate, and `answers` describe the result. They may use every folder except `cli`.
 //!
 //! Nothing here knows a terminal or a clock, and files are only read or written in folders that the caller provides. So
-//! the command line, the library and the playground give the same answers, although a browser has none of these.
+//! the command line, the library and the playground give the same answers, although a browser has no terminal and no files.
 
 mod check;
 mod command_line;

@@ -1,7 +1,7 @@
 //! What a scenario can describe, and what can be measured of it.
 //!
 //! [`topologies`], [`detectors`], [`faults`] and [`latencies`] have one file for each kind, with its keys and its
-//! behaviour. [`scenario`] combines them, and [`sweep`] varies a scenario. [`logs`] reads real measurements into one.
+//! behaviour. [`scenario`] combines them, and [`sweep`] varies a scenario. [`logs`] turns real measurements into conditions.
 //! [`metrics`] and [`clients`] define what is calculated from a finished run.
 //!
 //! It uses `engine` and `base`, but never starts a simulation. So reading and checking a scenario is always quick.

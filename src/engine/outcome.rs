@@ -3,7 +3,7 @@
 //! The [`Scorer`] knows which nodes are up. It receives every opinion and verdict, and computes all
 //! results from the two. Protocols and detectors never count anything.
 //!
-//! If each topology counted its own false positives, a difference between two could be one of definitions. It could also
+//! If each topology counted its own false positives, two could differ only in how they count. A topology could also
 //! use the truth to decide, which no real node can. The scorer works during the run, and not on a log afterwards, because
 //! a log of thousands of nodes would not fit into memory.
 

@@ -9,7 +9,7 @@
 //! runs of days. A step would also round away the ties between a heartbeat and its deadline.
 //!
 //! The loop is compiled once for each topology, so events are plain values and nothing is allocated for them. Boxed
-//! events would build faster, but cost an allocation and an indirect call for each message.
+//! events would compile faster, but cost an allocation and an indirect call for each message.
 
 mod connection_close;
 pub(crate) mod event_queue;

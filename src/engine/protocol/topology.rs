@@ -22,7 +22,7 @@ pub(crate) const MESSAGE_BYTES: u64 = 64;
 /// depend on an executor. Here they are simple: the engine calls a paused node later, and replaces a crashed one.
 ///
 /// A topology reports the heartbeats that it receives, and leaves their timeouts to a [`Detector`](super::Detector). So
-/// it works with every detector. It never learns of faults, because a real node does not either.
+/// it works with every detector. It notices a fault only as a real node would.
 pub(crate) trait Topology: Sync {
     /// What one node remembers.
     type Node;

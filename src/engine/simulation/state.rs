@@ -67,8 +67,8 @@ pub(super) struct Transit<'a, T: Topology> {
     pub(super) receive_queues: BTreeMap<NodeIndex, ReceiveQueue<DeliveredOf<T>>>,
 }
 
-/// What is wrong with nodes at present. These are maps, because nearly all nodes are healthy. The event loop only reads
-/// the flags in [`NodeState`] for those.
+/// What is wrong with nodes at present. These are maps, because nearly all nodes are healthy. For a healthy node,
+/// the event loop only reads its flags in [`NodeState`].
 pub(super) struct ActiveFaults<'a, T: Topology> {
     /// Each fault by its number, with the affected node.
     pub(super) by_id: BTreeMap<u64, (Option<NodeId>, &'a FaultEffect)>,

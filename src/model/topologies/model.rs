@@ -8,7 +8,7 @@ use crate::engine::protocol::cluster::Cluster;
 
 /// A topology whose cost and detection time can be predicted.
 ///
-/// This is separate from the trait that the engine calls, so that a prediction can never change a simulation. Otherwise
+/// This is separate from the trait that the engine calls, so that a prediction can never change a run. Otherwise
 /// the two could not check each other.
 pub(crate) trait Predictable {
     /// How it behaves in this cluster.
