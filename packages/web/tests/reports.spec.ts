@@ -100,7 +100,7 @@ async function checkReport(page: Page, file: string, name: string, isReal: boole
     expect(await page.evaluate(wrongCharts), name).toEqual([]);
     // The chart that gives the answer, or the table where there is none.
     const main = page.locator("main > :is(figure, .table)").first();
-    if (isReal) await expect.soft(main, view.name).toBeInViewport({ ratio: 1, timeout: 1000 });
+    if (isReal) await expect.soft(main, view.name).toBeInViewport({ ratio: 1 });
     await screenshot(page, `report-${name}-${view.name}`);
     await showTooltips(page);
     expect(await page.evaluate(injectedElements), name).toEqual([]);

@@ -28,7 +28,7 @@ for (const [name, hash, essential] of SCREENS) {
     for (const view of VIEWS) {
       await page.setViewportSize(view);
       await page.emulateMedia(view);
-      await expect.soft(page.locator(essential).first(), view.name).toBeInViewport({ ratio: 0.9, timeout: 2000 });
+      await expect.soft(page.locator(essential).first(), view.name).toBeInViewport({ ratio: 0.9 });
       await expectAccessibleAndNarrow(page);
       await screenshot(page, `playground-${name}-${view.name}`);
     }

@@ -28,14 +28,27 @@ fn all_processes_succeed_with_the_same_results() {
     }
 }
 
+/// A process that does not outlive a failed test.
+#[cfg(unix)]
+struct KillOnDrop(std::process::Child);
+
+#[cfg(unix)]
+impl Drop for KillOnDrop {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
 #[test]
 #[cfg(unix)]
 fn a_waiting_process_says_so_and_can_be_interrupted() {
     let folder = TestFolder::new("concurrent-waiting");
     // This would take hours.
     let long = "sweep small.toml --out out --resume --threads 1 --set duration=1d --replications 10000";
-    let mut first = folder.start(long);
+    let mut first = KillOnDrop(folder.start(long));
     while folder.runs("out.journal") == 0 {
+        assert!(first.0.try_wait().expect("its state").is_none(), "the first process has ended");
         std::thread::sleep(Duration::from_millis(5));
     }
     let without_resume = folder.hbsim(&long.replace(" --resume", ""));
@@ -48,8 +61,7 @@ fn a_waiting_process_says_so_and_can_be_interrupted() {
     let is_waiting = errors.any(|line| line.expect("it is text").contains(message));
     super::interruptions::send_signal("INT", &second);
     let second = wait(second);
-    first.kill().expect("it can be killed");
-    let _ = first.wait();
+    drop(first);
     assert!(is_waiting && second.code == Some(130), "{:?}", second.code);
     assert!(folder.runs("out.journal") > 0, "the journal still exists");
 }

@@ -25,7 +25,12 @@ fn finished_runs_are_kept_and_the_message_says_how_to_continue() {
         ("INT", SWEEP, "sweep small.toml --shard 1/1 --out parts", "parts/1-of-1.part"),
         ("INT", run, "run small.toml --out out", "out.journal"),
         ("TERM", run, "compare small.toml small.toml --set duration=8m --out out", "out.journal"),
-        ("INT", run, "tune small.toml --in quiet --set faults.0.for=1m --out out", "out.journal"),
+        (
+            "INT",
+            run,
+            "tune small.toml --in quiet --set faults.0.for=1m --detect mean<4s --out out",
+            "out.journal",
+        ),
     ] {
         let folder = TestFolder::with_scenario("interruptions", scenario);
         let is_shard = journal.starts_with("parts");
@@ -65,19 +70,26 @@ fn finished_runs_are_kept_and_the_message_says_how_to_continue() {
 fn an_interruption_while_results_are_written_leaves_no_incomplete_folder() {
     let (folder, expected) = TestFolder::with_results("interruptions-late");
     let mut random = Random(3);
-    let mut interrupted = 0;
-    for _ in 0..20 {
+    // The delay adapts to the machine, until enough signals have arrived at the right time.
+    let (mut interrupted, mut delay) = (0, Duration::from_millis(10));
+    while interrupted < 10 {
         folder.clear();
         // All runs are finished, so only the results are written.
         fs::write(folder.path("out.journal"), &expected["records.part"]).expect("the journal can be written");
         let child = folder.start(RESUME);
-        sleep(Duration::from_millis(5).mul_f64(1.0 + 4.0 * random.fraction()));
+        sleep(delay.mul_f64(0.5 + random.fraction()));
         send_signal("TERM", &child);
         let output = wait(child);
         match output.code {
-            Some(0) => assert_eq!(folder.names(), ["out", "small.toml"]),
+            Some(0) => {
+                assert_eq!(folder.names(), ["out", "small.toml"]);
+                delay /= 2;
+            }
             // The program was not yet ready to handle signals.
-            None => assert!(!folder.path("out").exists()),
+            None => {
+                assert!(!folder.path("out").exists());
+                delay = delay.mul_f64(1.5);
+            }
             Some(code) => {
                 assert_eq!(code, 130, "{}", output.stderr);
                 let message = "are saved in out.journal: continue with --resume\n";
@@ -89,7 +101,6 @@ fn an_interruption_while_results_are_written_leaves_no_incomplete_folder() {
         folder.hbsim_ok(RESUME);
         assert_same_files(&folder.results("out"), &expected, "resumed");
     }
-    println!("{interrupted} of 20 were interrupted");
 }
 
 #[test]

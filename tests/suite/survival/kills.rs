@@ -146,7 +146,7 @@ fn shards_that_are_killed_give_the_same_results() {
     let (folder, expected) = TestFolder::with_results("kills-shards");
     let mut kills = BTreeMap::new();
     let mut random = Random(2);
-    for _ in 0..10 {
+    while kills.get(&Phase::Runs).is_none_or(|kills| *kills < 10) {
         folder.clear();
         for number in 1..=3 {
             let arguments = format!("sweep small.toml --quiet --shard {number}/3 --out parts --resume");
