@@ -502,13 +502,20 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             .set(NodeFlag::ClockDrifts, self.faults.clock_drifts.contains_key(&node_index));
         let drifts = self.faults.clock_drifts.get(&node_index).into_iter().flatten();
         let rate = 1.0 + drifts.map(|(_, ppm)| ppm).sum::<f64>().max(SLOWEST_CLOCK) / 1e6;
-        let now = self.now;
+        let (now, is_up) = (self.now, self.node_states[node_index.as_usize()].is_up());
         let (detectors, node_order, mut scheduler) = self.detectors_and_scheduler();
         for detector in detectors {
             for (indices, time) in detector.set_clock_rate(node_order, node_index, rate, now) {
                 scheduler.check_deadline(detector.id, indices, Some(time));
             }
-            scheduler.check_table(detector.id, node_index, detector.reschedule_table_check(node_index, now));
+            // A node that is down keeps its table, but must not check it.
+            if is_up {
+                scheduler.check_table(
+                    detector.id,
+                    node_index,
+                    detector.reschedule_table_check(node_index, now),
+                );
+            }
         }
     }
 }
