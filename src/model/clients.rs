@@ -6,11 +6,13 @@
 //! - `periods` and `timeline`: when a node cannot serve requests, and why.
 //! - `balanced`: clients that spread their requests over all nodes in service.
 //! - `leaders`: clients that need one certain node, a leader or a node with a standby.
+//! - `majority`: when an elected leader cannot store writes.
 
 mod actions;
 mod balanced;
 mod config;
 mod leaders;
+mod majority;
 mod outcome;
 mod periods;
 mod timeline;

@@ -37,6 +37,33 @@ fn compare(rows: &[Row]) {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
+/// Five nodes get 10 writes/s for two minutes. Each fault starts after 10 s, and clients wait for 1 s.
+#[test]
+fn an_elected_leader_needs_a_majority_for_its_writes() {
+    const WRITES: &str = "clients={rate='10/s'}";
+    const LOCAL: &str = "clients={rate='10/s',local_share=1}";
+    const ISOLATED: &str = "faults=[{kind='partition',isolate='leader',at='10s',for='30s'}]";
+    compare(&[
+        ("raft-paper", &[WRITES, "faults=[]", "warmup=0s", "duration=20s"], &[("failed_requests", 0.0)]),
+        (
+            "raft-paper",
+            &[WRITES, "faults=[{kind='crash',nodes='n1..n4',at='10s'}]"],
+            &[("failed_requests", 1100.0)],
+        ),
+        (
+            "raft-paper",
+            &[WRITES, "faults=[{kind='pause',nodes='n1..n3',at='10s',for='1m'}]"],
+            &[("failed_requests", 597.0)],
+        ),
+        ("raft-paper", &[LOCAL, ISOLATED], &[("failed_requests", 300.0), ("conflicting_writes", 0.0)]),
+        (
+            "raft-paper",
+            &[LOCAL, ISOLATED, "clients.async_replication=true"],
+            &[("conflicting_writes", 300.0)],
+        ),
+    ]);
+}
+
 /// Each of five nodes gets 20 requests/s. A deep check needs half an interval to the next probe, two more intervals, and
 /// the timeout of the last probe: 1 + 4 + 1 = 6 s.
 #[test]
@@ -426,6 +453,7 @@ fn settings_that_make_no_sense_together_get_an_error_that_says_what_to_write() {
         ("paused-lease-holder", "actions.fail_over.after=1s", "delete fail_over in [actions]"),
         ("paused-lease-holder", "clients.capacity=500/s", "delete capacity"),
         ("paused-lease-holder", "topology.poll_every=['2s','1s']", "write the shorter one first"),
+        ("etcd-raft", "clients.fencing_tokens=true", "delete fencing_tokens"),
         ("patroni", "clients.fencing_tokens=true", "write async_replication = false"),
         ("benches/large.toml", "clients.rate=1/s", "add follow = \"all\""),
     ] {

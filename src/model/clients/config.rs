@@ -34,6 +34,9 @@ crate::table! {
         pub fencing_tokens: bool = default(false),
         #[serde(skip)]
         pub(super) members: u32 => context.members,
+        /// Whether a write only succeeds when a majority of the nodes has stored it.
+        #[serde(skip)]
+        pub(super) needs_majority: bool => context.is_elected_by_majority && target == Target::Leader && !async_replication,
         #[serde(skip)]
         pub(super) actions: Actions => context.actions.unwrap_or(Actions::DEFAULT),
     }
@@ -69,6 +72,8 @@ pub(crate) struct ClientsReadContext {
     pub members: u32,
     /// Whether the topology elects a leader.
     pub has_leader: bool,
+    /// Whether the members vote for it, instead of asking a store for a lease.
+    pub is_elected_by_majority: bool,
     pub actions: Option<Actions>,
 }
 
@@ -115,6 +120,11 @@ impl Clients {
                 let reason = format!("`{key}` has no effect, because requests cannot go to other nodes");
                 table.report(key, reason, format!("delete {key}, or use all nodes and the action remove"));
             }
+        }
+        if self.needs_majority && self.fencing_tokens {
+            let reason =
+                "`fencing_tokens` has no effect, because an old leader has no majority for its writes";
+            table.report("fencing_tokens", reason, "delete fencing_tokens");
         }
         if self.async_replication && self.fencing_tokens {
             let reason =

@@ -5,6 +5,7 @@
 use std::ops::Range;
 
 use super::actions::FailOver;
+use super::majority::WithoutMajority;
 use super::outcome::Tally;
 use super::periods::{overlap, without_last};
 use super::timeline::{FOREVER, NodeTimeline, Trouble, Troubles, episodes, failing_attempts};
@@ -35,7 +36,22 @@ pub(super) fn add_elected(clients: &Clients, timelines: &[NodeTimeline], tally: 
         terms.extend(node.leading.iter().map(|leads| Term { node, leads: leads.clone(), is_renamed: false }));
     }
     terms.sort_by_key(|term| term.leads.start);
-    add_terms(clients, &terms, 1.0, tally);
+    let without_majority = match clients.needs_majority {
+        true => WithoutMajority::of(clients.members, timelines),
+        false => WithoutMajority::default(),
+    };
+    // The first election is part of the simulation, not of a running cluster. It only counts if a fault may have delayed it.
+    let first_fault = timelines
+        .iter()
+        .filter_map(|node| node.seen_from_outside().iter().next())
+        .map(|(fault, _)| fault.start)
+        .min();
+    let first_election = terms.first().map(|term| term.leads.start);
+    if let Some(start) = first_election.filter(|election| first_fault.is_none_or(|fault| *election <= fault))
+    {
+        tally.begin_at(start);
+    }
+    add_terms(clients, &terms, &without_majority, 1.0, tally);
 }
 
 /// Adds the results for nodes that each have a standby, and an equal share of the requests.
@@ -68,7 +84,7 @@ pub(super) fn add_standbys(clients: &Clients, timelines: &[NodeTimeline], tally:
             since = back;
         }
         terms.push(Term { node, leads: since..FOREVER, is_renamed: false });
-        add_terms(clients, &terms, 1.0 / f64::from(clients.members), tally);
+        add_terms(clients, &terms, &WithoutMajority::default(), 1.0 / f64::from(clients.members), tally);
     }
 }
 
@@ -91,14 +107,25 @@ fn self_stops(
 }
 
 /// Adds the results for a share of the requests.
-fn add_terms(clients: &Clients, terms: &[Term<'_>], share: f64, tally: &mut Tally) {
+fn add_terms(
+    clients: &Clients,
+    terms: &[Term<'_>],
+    without_majority: &WithoutMajority,
+    share: f64,
+    tally: &mut Tally,
+) {
     for (side, share) in
         [(Side::Outside, share * (1.0 - clients.local_share)), (Side::Local, share * clients.local_share)]
     {
         if side == Side::Local && share == 0.0 {
             continue;
         }
-        let mut view = View::new(clients, side, terms.first().map_or(FOREVER, |term| term.leads.start));
+        let mut view = View::new(
+            clients,
+            without_majority,
+            side,
+            terms.first().map_or(FOREVER, |term| term.leads.start),
+        );
         for (position, term) in terms.iter().enumerate() {
             view.follow(term, terms.get(position + 1));
         }
@@ -112,6 +139,7 @@ fn add_terms(clients: &Clients, terms: &[Term<'_>], share: f64, tally: &mut Tall
 /// What the clients on one side experience.
 struct View<'a> {
     clients: &'a Clients,
+    without_majority: &'a WithoutMajority,
     side: Side,
     /// The times at which they have turned to another leader.
     switches: Vec<Time>,
@@ -124,10 +152,15 @@ struct View<'a> {
 }
 
 impl<'a> View<'a> {
-    fn new(clients: &'a Clients, side: Side, first_election: Time) -> View<'a> {
+    fn new(
+        clients: &'a Clients,
+        without_majority: &'a WithoutMajority,
+        side: Side,
+        first_election: Time,
+    ) -> View<'a> {
         let failing = Troubles::from_iter([(Time::ZERO..first_election, Trouble::PAUSE)]);
         let (switches, troubles) = (vec![first_election], Troubles::default());
-        View { clients, side, switches, troubles, failing, late_writes: Vec::new() }
+        View { clients, without_majority, side, switches, troubles, failing, late_writes: Vec::new() }
     }
 
     /// Uses the leader of a term until the clients turn to the next one.
@@ -137,15 +170,18 @@ impl<'a> View<'a> {
         let used = start..self.switch_time(term, next).max(start);
         self.switches.push(used.end);
         let of_node = self.troubles_of(term.node, used.clone());
-        self.find_late_writes(term, succession, used.clone(), &of_node);
+        if !self.clients.needs_majority {
+            self.find_late_writes(term, succession, used.clone(), &of_node);
+        }
 
-        let refuses_from =
-            if self.clients.fencing_tokens { term.leads.end.min(succession) } else { term.leads.end };
+        // The majority that has elected a successor rejects the old leader, as fencing tokens do.
+        let is_fenced = self.clients.fencing_tokens || self.clients.needs_majority;
+        let refuses_from = if is_fenced { term.leads.end.min(succession) } else { term.leads.end };
         // A node that has restarted is a follower, but the crash is the reason.
         let cause = term.node.down.at(refuses_from).map_or(FailureCause::FalsePositive, |(_, cause)| cause);
         let refusing =
             Troubles::from_iter([(overlap(&(refuses_from..FOREVER), &used), Trouble::refused(cause))]);
-        let mut troubles = refusing.under(of_node);
+        let mut troubles = refusing.under(self.lacks_majority(term.node, used.clone())).under(of_node);
         if self.side == Side::Local {
             // Whatever has stopped their leader, only the partition keeps these clients from its successor.
             let stranded = term.node.cut_off.within(overlap(&(succession..FOREVER), &used));
@@ -185,6 +221,15 @@ impl<'a> View<'a> {
                 .collect(),
         };
         by_partitions.under(node.of_process.within(period).collect())
+    }
+
+    /// When a leader has no majority in a period.
+    fn lacks_majority(&self, leader: &NodeTimeline, period: Range<Time>) -> Troubles {
+        let WithoutMajority { outside, cut_off } = self.without_majority;
+        let while_connected =
+            leader.cut_off.gaps(period.clone()).flat_map(|connected| outside.within(connected));
+        let while_cut_off = leader.cut_off.within(period).flat_map(|(outage, ())| cut_off.within(outage));
+        Troubles::from_iter(while_connected).under(while_cut_off.collect())
     }
 
     fn find_late_writes(

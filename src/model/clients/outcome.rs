@@ -69,6 +69,11 @@ impl Tally {
         Tally { rate, measured, outcome: ClientOutcome { requests, ..ClientOutcome::default() } }
     }
 
+    /// Leaves out the requests before this time.
+    pub(super) fn begin_at(&mut self, start: Time) {
+        *self = Tally::new(self.rate, start.clamp(self.measured.start, self.measured.end)..self.measured.end);
+    }
+
     /// The measured part of a period, in seconds.
     pub(super) fn seconds(&self, period: &Range<Time>) -> f64 {
         let (start, end) = (period.start.max(self.measured.start), period.end.min(self.measured.end));
