@@ -64,6 +64,20 @@ fn an_elected_leader_needs_a_majority_for_its_writes() {
     ]);
 }
 
+/// Both nodes are paused for 5 s. Requests fail from then on until the breakers try again, 60 s after they have opened.
+#[test]
+fn an_open_breaker_is_no_false_positive() {
+    compare(&[(
+        "circuit-breaker",
+        &[
+            "cluster.nodes=2",
+            "clients.breaker.open_for=60s",
+            "faults=[{kind='pause',nodes='all',at='1m',for='5s'}]",
+        ],
+        &[("failed_requests_pause", 6210.0), ("failed_requests_false_positive", 0.0)],
+    )]);
+}
+
 /// Each of five nodes gets 20 requests/s. A deep check needs half an interval to the next probe, two more intervals, and
 /// the timeout of the last probe: 1 + 4 + 1 = 6 s.
 #[test]

@@ -9,21 +9,35 @@ use super::timeline::{FOREVER, NodeTimeline, Symptom, Troubles, episodes, failin
 use super::{Clients, FailureCause};
 use crate::base::units::time::{Span, Time};
 
+/// When clients avoid a node, and why if it has not crashed. A breaker opens without a verdict, so it makes no false positive.
+type Removals = Periods<FailureCause>;
+
 /// How many nodes serve no requests at one moment, by cause.
 #[derive(Default)]
 struct Missing {
     /// Clients still use these.
     in_service: [i32; FailureCause::ALL.len()],
     removed: [i32; FailureCause::ALL.len()],
+    /// The share of all requests with which open breakers try their nodes in vain.
+    trials: [f64; FailureCause::ALL.len()],
 }
 
 /// One node begins or ceases to serve no requests.
 struct Change {
     time: Time,
     cause: FailureCause,
-    is_removed: bool,
+    state: State,
     /// 1 or −1.
     nodes: i32,
+}
+
+/// How clients treat a node that serves no requests.
+#[derive(Clone, Copy)]
+enum State {
+    InService,
+    Removed,
+    /// Its breaker is open, and still lets this share of all requests through.
+    Tried(f64),
 }
 
 /// Adds the results for the nodes with these timelines. All other nodes always work.
@@ -34,21 +48,24 @@ pub(super) fn add(clients: &Clients, timelines: &[NodeTimeline], tally: &mut Tal
         let failing = failing_attempts(&troubles, clients.timeout, FOREVER);
         let mut removed = removed_by_verdicts(clients, timeline);
         if let Some(breaker) = clients.breaker {
-            let open = open_periods(breaker, clients, &failing, &removed, tally);
-            removed = removed.under(open);
+            let open = open_periods(breaker, clients, &failing, &removed, &mut changes);
+            removed = open.under(removed);
         }
         add_changes(&troubles, &failing, &removed, &mut changes);
         failovers.extend(failovers_of(clients, &troubles, &removed));
     }
     changes.sort_unstable_by_key(|change| change.time);
     let (mut missing, mut since, mut blackouts) = (Missing::default(), Time::ZERO, Periods::default());
-    for Change { time, cause, is_removed, nodes } in changes {
+    for Change { time, cause, state, nodes } in changes {
         if time > since {
             missing.add_requests(clients, tally.requests(&(since..time)), tally);
             blackouts.extend(missing.are_all(clients.members).then_some((since..time, ())));
         }
-        let counts = if is_removed { &mut missing.removed } else { &mut missing.in_service };
-        counts[cause as usize] += nodes;
+        match state {
+            State::InService => missing.in_service[cause as usize] += nodes,
+            State::Removed => missing.removed[cause as usize] += nodes,
+            State::Tried(share) => missing.trials[cause as usize] += share * f64::from(nodes),
+        }
         since = time;
     }
     for Range { start, end } in failovers {
@@ -57,26 +74,38 @@ pub(super) fn add(clients: &Clients, timelines: &[NodeTimeline], tally: &mut Tal
     }
 }
 
-/// Adds when one node serves no requests.
-fn add_changes(troubles: &Troubles, failing: &Troubles, removed: &Periods, changes: &mut Vec<Change>) {
-    let mut add = |period: Range<Time>, cause, is_removed| {
-        changes.push(Change { time: period.start, cause, is_removed, nodes: 1 });
-        changes.push(Change { time: period.end, cause, is_removed, nodes: -1 });
-    };
-    for (period, trouble) in failing.iter() {
-        removed.gaps(period).for_each(|period| add(period, trouble.cause, false));
-    }
-    for (period, ()) in removed.iter() {
-        let has_failed =
-            troubles.within(period.clone()).any(|(_, trouble)| trouble.cause == FailureCause::Crash);
-        add(period, if has_failed { FailureCause::Crash } else { FailureCause::FalsePositive }, true);
+impl Change {
+    fn at_both_ends(period: Range<Time>, cause: FailureCause, state: State) -> [Change; 2] {
+        [(period.start, 1), (period.end, -1)].map(|(time, nodes)| Change { time, cause, state, nodes })
     }
 }
 
-fn removed_by_verdicts(clients: &Clients, timeline: &NodeTimeline) -> Periods {
-    let Some(remove) = clients.actions.remove else { return Periods::default() };
+/// Adds when one node serves no requests.
+fn add_changes(troubles: &Troubles, failing: &Troubles, removed: &Removals, changes: &mut Vec<Change>) {
+    for (period, trouble) in failing.iter() {
+        changes.extend(
+            removed
+                .gaps(period)
+                .flat_map(|period| Change::at_both_ends(period, trouble.cause, State::InService)),
+        );
+    }
+    for (period, cause) in removed.iter() {
+        let has_failed =
+            troubles.within(period.clone()).any(|(_, trouble)| trouble.cause == FailureCause::Crash);
+        changes.extend(Change::at_both_ends(
+            period,
+            if has_failed { FailureCause::Crash } else { cause },
+            State::Removed,
+        ));
+    }
+}
+
+fn removed_by_verdicts(clients: &Clients, timeline: &NodeTimeline) -> Removals {
+    let Some(remove) = clients.actions.remove else { return Removals::default() };
     let delay = remove.after + clients.learn_after;
-    timeline.marked_down.iter().map(|period| (period.start + delay..period.end + delay, ())).collect()
+    let removal =
+        |period: &Range<Time>| (period.start + delay..period.end + delay, FailureCause::FalsePositive);
+    timeline.marked_down.iter().map(removal).collect()
 }
 
 /// When the circuit breaker of a node is open. Adds the requests with which it tries the node in vain.
@@ -84,29 +113,27 @@ fn open_periods(
     breaker: Breaker,
     clients: &Clients,
     failing: &Troubles,
-    removed: &Periods,
-    tally: &mut Tally,
-) -> Periods {
+    removed: &Removals,
+    changes: &mut Vec<Change>,
+) -> Removals {
     let request_gap = f64::from(clients.members) / clients.rate.per_second();
     let until_enough = Span::from_seconds(f64::from(breaker.failures) * request_gap);
-    let mut periods = Periods::default();
+    let mut periods = Removals::default();
     for (episode, trouble, _) in episodes(failing) {
         let wait = if trouble.symptom == Symptom::Refused { Span::ZERO } else { clients.timeout };
         let open = episode.start + until_enough + wait..episode.end;
         // A node that fails again while its breaker is open gets no requests that could open it.
-        let open = periods.at(episode.start).map_or(open, |(still_open, ())| still_open.end..episode.end);
+        let open = periods.at(episode.start).map_or(open, |(still_open, _)| still_open.end..episode.end);
         if open.is_empty() || removed.contains(open.start) {
             continue;
         }
         let cycle = (breaker.open_for + wait).max(Span::from_seconds(request_gap));
-        let attempts =
-            removed.gaps(open.clone()).map(|period| tally.seconds(&period)).sum::<f64>() / cycle.seconds();
-        match clients.retries {
-            0 => tally.add_failed(trouble.cause, attempts),
-            _ => tally.outcome.retried += attempts,
-        }
+        let tried = State::Tried(1.0 / (cycle.seconds() * clients.rate.per_second()));
+        changes.extend(
+            removed.gaps(open.clone()).flat_map(|period| Change::at_both_ends(period, trouble.cause, tried)),
+        );
         let cycles = (open.end - open.start).nanos().div_ceil(cycle.nanos());
-        periods.push(open.start..open.start + Span::from_nanos(cycles * cycle.nanos()), ());
+        periods.push(open.start..open.start + Span::from_nanos(cycles * cycle.nanos()), trouble.cause);
     }
     periods
 }
@@ -116,10 +143,10 @@ fn open_periods(
 fn failovers_of(
     clients: &Clients,
     troubles: &Troubles,
-    removed: &Periods,
+    removed: &Removals,
 ) -> impl Iterator<Item = Range<Time>> {
     episodes(troubles).into_iter().filter_map(|(episode, first, has_failure)| {
-        let removal = removed.overlapping(episode.clone()).next().map(|(removal, ())| removal.start);
+        let removal = removed.overlapping(episode.clone()).next().map(|(removal, _)| removal.start);
         let is_noticed =
             first.cause != FailureCause::FalsePositive && removal.is_none_or(|time| time > episode.start);
         let is_hidden = clients.retries > 0 && first.symptom == Symptom::Refused;
@@ -133,6 +160,24 @@ impl Missing {
         self.in_service.iter().chain(&self.removed).sum::<i32>().unsigned_abs() == members
     }
 
+    /// Adds what becomes of the requests that open breakers let through. Returns how many of them fail.
+    fn add_trials(&self, clients: &Clients, requests: f64, tally: &mut Tally) -> f64 {
+        // Rounding can leave a tiny share after all breakers have closed.
+        const ROUNDING: f64 = 1e-12;
+        let mut failed = 0.0;
+        for (cause, share) in
+            FailureCause::ALL.into_iter().zip(self.trials).filter(|(_, share)| *share > ROUNDING)
+        {
+            if clients.retries == 0 {
+                tally.add_failed(cause, share * requests);
+                failed += share * requests;
+            } else {
+                tally.outcome.retried += share * requests;
+            }
+        }
+        failed
+    }
+
     /// Adds what becomes of some requests.
     fn add_requests(&self, clients: &Clients, requests: f64, tally: &mut Tally) {
         let [failing, removed] =
@@ -144,6 +189,7 @@ impl Missing {
         if in_service == 0.0 {
             return add_by_cause(self.removed, requests, tally);
         }
+        let requests = requests - self.add_trials(clients, requests, tally);
         // Each retry goes to a node that was not tried yet.
         let attempts = (0..=clients.retries).map(f64::from).take_while(|tried| *tried < in_service);
         let all_fail: f64 = attempts.map(|tried| (failing - tried).max(0.0) / (in_service - tried)).product();
