@@ -295,6 +295,7 @@ impl Scorer {
     /// A node changes its role. When a node becomes the leader, verdicts by crashed nodes end.
     pub(crate) fn set_election_role(&mut self, node: NodeId, role: ElectionRole, now: Time) {
         if role == ElectionRole::Leader {
+            assert!(!self.down[node.index()], "a node that is down becomes the leader: {node:?}");
             self.open_crashes().into_iter().for_each(|crashed| self.keep_detection(crashed, now));
             self.drop_verdicts_of_crashed(now);
         }

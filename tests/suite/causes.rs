@@ -3,13 +3,13 @@
 //! Each cause occurs under every topology in which it is possible. `docs/reference/metrics.md` says which cause counts if several
 //! apply.
 
+mod duplicates;
 mod latency;
 mod loss;
 mod observer;
 mod overload;
 mod partition;
 mod pause;
-mod random_scenarios;
 mod recovery;
 mod relay;
 mod start_up;

@@ -21,9 +21,4 @@ impl Choices {
     pub(crate) fn pick(&mut self, items: &[&'static str]) -> &'static str {
         items[self.below(items.len())]
     }
-
-    /// A number of milliseconds in a range.
-    pub(crate) fn millis(&mut self, min: usize, max: usize) -> usize {
-        min + self.below(max - min)
-    }
 }

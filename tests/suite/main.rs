@@ -14,6 +14,7 @@ mod documents;
 mod fast_path;
 mod fault_sampling;
 mod followed_nodes;
+mod generated;
 mod golden;
 mod known_answers;
 mod layers;

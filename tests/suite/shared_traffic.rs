@@ -14,7 +14,7 @@ use hbsim::internals::{
 use crate::program::project;
 
 /// The `[detector]` and `[verdict]` tables.
-pub(crate) const DETECTORS: &[(&str, &str)] = &[
+const DETECTORS: &[(&str, &str)] = &[
     ("kind = 'timeout', timeout = '1500ms'", ""),
     ("kind = 'timeout', timeout = '3s'", ""),
     ("kind = 'timeout', timeout = '8s'", ""),

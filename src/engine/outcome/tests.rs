@@ -200,6 +200,7 @@ fn an_observer_that_starts_to_watch_a_crashed_node_does_not_delay_the_detection_
     scorer.node_crashed(N0, 0, at(10));
     scorer.declare(pair(0, 0), at(13), evidence(Some(9)));
     crash_of_monitor(&mut scorer, 0, 20);
+    scorer.node_restarted(CLUSTER.monitor(1), 0, &[], at(26));
     scorer.reset_opinion(pair(1, 0), at(26)); // It starts to watch.
     scorer.declare(pair(1, 0), at(29), evidence(None));
     let outcome = finish(scorer, 40);

@@ -9,14 +9,20 @@ use crate::engine::protocol::cluster::{NodeId, Pair};
 impl Scorer {
     /// An observer suspects a subject.
     pub(crate) fn suspect(&mut self, pair: Pair, now: Time, evidence: SilenceEvidence) {
+        self.assert_can_have_opinion(pair);
         if self.counts(pair.subject) && !self.has_failed(pair.subject) && now >= self.count_from {
             let cause = self.cause(pair.subject, evidence);
             self.outcome.false_suspicions_by_cause[cause as usize] += self.followed.weight_of(pair.subject);
         }
     }
 
+    fn assert_can_have_opinion(&self, pair: Pair) {
+        assert!(!self.down[pair.observer.index()], "a node that is down has an opinion: {pair:?}");
+    }
+
     /// An observer considers a subject dead.
     pub(crate) fn declare(&mut self, pair: Pair, now: Time, evidence: SilenceEvidence) {
+        self.assert_can_have_opinion(pair);
         if !self.counts(pair.subject) {
             return; // For example, a monitor that watches another monitor.
         }

@@ -8,7 +8,7 @@
 //! - none of its messages is lost, and all arrive before any timeout expires.
 //!
 //! The timer is then set to the first round that was not counted. All results are the same as without the fast path:
-//! `tests/suite/fast_path.rs` compares them.
+//! `tests/suite/generated/shortcuts.rs` compares them.
 //!
 //! A formula for a whole quiet period would be faster still, but only right on average. Here each message has the latency
 //! that it would have had in the queue. So equal digests show that the shortcut is right, without any statistics.

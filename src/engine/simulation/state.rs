@@ -322,6 +322,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
 
     #[inline]
     pub(super) fn node_context(&mut self, node_index: NodeIndex) -> NodeContext<'_, 'a, T, D> {
+        assert!(self.node_states[node_index.as_usize()].is_up(), "a node that is down acts");
         let me = self.node_order.node_at(node_index);
         NodeContext { me, node_index, sender: (me, node_index), channel: 0, sent_messages: 0, state: self }
     }

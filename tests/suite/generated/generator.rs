@@ -1,0 +1,369 @@
+//! Makes a valid random scenario from a seed.
+//!
+//! It begins with a topology and a detector, and tries to add random settings one by one. A setting stays if hbsim still
+//! accepts the scenario. So the generator need not know which keys go together, and a new key is one line here.
+//!
+//! Settings are TOML. `<a|b>` is a random choice, and a word in capitals stands for an entry of [`WORDS`].
+
+use hbsim::internals::{Document, Random, RandomPurpose, RandomStreams, Scenario};
+use toml::{Table, Value};
+
+use crate::program::project;
+
+const START: &str =
+    "duration = '150s'\nwarmup = <'0s'|'10s'>\ntopology.interval = <'1s'|'1s'|'500ms'|'730ms'>";
+
+const CLUSTERS: &[&str] =
+    &["nodes = <3|4|5|8>", "nodes = <2|5|8>", "regions = { east = <2|4>, west = <1|3> }"];
+
+const TOPOLOGIES: &[&str] = &[
+    "kind = 'centralized'",
+    "kind = 'centralized', acknowledge = true",
+    "kind = 'pull'",
+    "kind = 'peers'",
+    "kind = 'pairs'",
+    "kind = 'gossip'",
+    "kind = 'swim'",
+    "kind = 'hierarchical'",
+    "kind = 'leader', election_timeout = <['3s', '6s']|['1500ms', '2500ms']|['3s', '3s']>",
+    "kind = 'lease'",
+];
+
+const DETECTORS: &[&str] = &[
+    "kind = 'timeout', timeout = <'1500ms'|'2500ms'|'3s'|'8s'>",
+    "kind = 'timeout', timeout = <'2s'|'3500ms'|'5s'>",
+    "kind = 'misses', misses = <2|3|4>",
+    "kind = 'phi', threshold = <1|3|8>",
+    "kind = 'chen', margin = <'700ms'|'2s'>",
+    "kind = 'bertier', phi = <4|6>",
+    "kind = 'percentile', timeout = <'2s'|'4s'>",
+];
+
+/// Settings of failure detection. They do not change the messages of most topologies.
+const DETECTION: &[&str] = &[
+    "detector.check = <'timer'|{ every = '700ms' }|{ every = '1s', phase = PHASE }|{ bucket = '1500ms' }>",
+    "detector = { check = { every = '1s' }, timestamp = 'noticed' }",
+    "detector.at_deadline = <'in-time'|'late'>",
+    "detector.timestamp = <'arrival'|'sent'>",
+    "detector.late_heartbeats = <'ignore'|'count'>",
+    "detector.cutoff = <'150ms'|'2s'>",
+    "detector.margin = '300ms'",
+    "detector.count_by = <'elapsed'|'ticks'>",
+    "detector = { count_by = 'ticks', phase = '200ms' }",
+    "detector.on_success = <'reset'|'decrement'>",
+    "detector.distribution = <'normal'|'logistic'|'exponential'>",
+    "detector.window = <10|30>",
+    "detector.window = '30s'",
+    "detector.min_deviation = '300ms'",
+    "detector.acceptable_pause = '2s'",
+    "detector.first_estimate = '2s'",
+    "detector.max_interval = '2s'",
+    "detector.outages = <'learn'|'skip'>",
+    "detector = { min = '2s', max = '6s' }",
+    "detector = { hold = '20s', lower_by = 0.5 }",
+    "verdict.confirm_after = <'300ms'|'1s'>",
+    "verdict.probation = <'1s'|'4s'>",
+    "verdict.successes = <2|3>",
+    "verdict.local_pause_guard = <'off'|'1s'|{ over = '500ms', hold = '2s' }>",
+    "verdict.limit = <{ rate = '6/m', burst = 2 }|{ alarm = 0.4, alarm_rate = '2/m' }|{ alarm = 0.5, alarm_min = 2 }>",
+];
+
+/// All other settings. Several lines can name the same key, with values or company that suit different topologies.
+const SETTINGS: &[&str] = &[
+    "topology.phase = <'random'|'aligned'>",
+    "topology.schedule = <'fixed-rate'|'fixed-delay'|'fixed-delay'>",
+    "topology.jitter = <[-0.1, 0.2]|[-0.9, 0.9]>",
+    "topology.catch_up = <'one'|'none'|'all'>",
+    "topology.on_resume = <'timers'|'messages'>",
+    "topology = { monitors = <2|3>, quorum = <1|2>, redundancy = 'all' }",
+    "topology = { monitors = <2|3>, redundancy = 'standby'<|, takeover_timeout = '2s', election_delay = '1s'> }",
+    "topology.watch_monitors = true",
+    "topology.<replaced_after|exits_after> = '2500ms'",
+    "topology.capacity = { per_message = <'30ms'|'80ms'><|, queue = 8> }",
+    "topology = { schedule = 'fixed-delay', ack_timeout = <'300ms'|'3s'> }",
+    "topology = { announce = true, schedule = 'fixed-delay', jitter = [-0.1, 0.1] }",
+    "topology.expiry_is_final = true",
+    "topology.probe_timeout = <'200ms'|'400ms'>",
+    "topology.answered_by = <'host'|'process'|'application'>",
+    "topology.observers = <2|'all'>",
+    "topology.observer_choice = <'ring'|'random'>",
+    "topology = { direction = <'push'|'pull'|'pull', probe_timeout = '300ms'> }",
+    "topology.quorum = 2",
+    "topology.fanout = <1|2>",
+    "topology.exchange = <'push'|'pull'|'push-pull'|'digests'>",
+    "topology.seeds = 2",
+    "topology.avoid = <'nobody'|'dead'>",
+    "topology.follow = <'all'|'sample'>",
+    "topology.indirect_probes = <0|1>",
+    "topology.order = <'shuffled'|'random'>",
+    "topology.gossip_interval = <'0s'|'500ms'>",
+    "topology = { gossip_fanout = 2, retransmit_mult = 2 }",
+    "topology.suspicion_mult = <0|1|6>",
+    "topology.suspicion_max_mult = 2",
+    "topology.lifeguard = false",
+    "topology.push_pull_interval = <'0s'|'10s'>",
+    "topology.gossip_to_dead = <'5s'|'1h'>",
+    "topology = { tcp_fallback = true<|, tcp_fallback_rto = '50ms'> }",
+    "topology = { coordinators = 2<|, takeover_timeout = '2s', election_delay = '1s'> }",
+    "topology = { globals = <2|3>, quorum = <1|2> }",
+    "topology.uplink = { interval = <'2s'|'5s'>, report = <'event'|'periodic'> }",
+    "topology.uplink.detector = <{ kind = 'misses', misses = 2, margin = '1s' }|{ kind = 'timeout', timeout = '12s' }>",
+    "topology.pre_vote = true",
+    "topology.check_quorum = true",
+    "topology.heartbeats = <'leader'|'all'>",
+    "topology.tick = '500ms'",
+    "topology = { pre_vote = true, candidate = <'first'|'highest'> }",
+    "topology.election_delay = '200ms'",
+    "topology.evict_followers = false",
+    "topology.renew_deadline = <'700ms'|'2s'>",
+    "topology.demotion_takes = '500ms'",
+    "topology.poll_every = ['500ms', '2s']",
+    "network.latency = LATENCY",
+    "network.latency = LATENCY",
+    "network.latency = LATENCY",
+    "network.loss = <0.01|0.05>",
+    "network.loss = <0.01|0.2>",
+    "network.duplicate = 0.1",
+    "network.bursts = BURSTS",
+    "network.transport = <'udp'|'tcp'>",
+    "network = { transport = 'tcp', rto = '700ms' }",
+    "network = { transport = 'tcp', connection = <'lasting'|'per-request'> }",
+    "network = { reconnect_after = '1s', connect_timeout = '2s'<|, reconnect_delay = ['0s', '1s']> }",
+    "network = { transport = 'tcp', on_disconnect = <'ignore'|'suspect'|'probe'> }",
+    "network.links = [{ from = <'n0'|'n0..n1'>, to = <'all'|'m0'>, LINK }]",
+    "network.links = [{ from = 'all', to = 'n1', LINK }]",
+    "network = { required_channels = <1|2>, channels = [{ name = 'a', LINK }, { name = 'b', LINK }, { name = 'c' }] }",
+    "conditions = <'quiet'|'rack'|'zone'|'busy'|'wan'>",
+    "conditions = { name = 'mine', loss = 0.01, latency = LATENCY, faults = [{ name = 'own', FAULT }] }",
+    "clients.rate = '100/s'",
+    "clients.rate = '3/s'",
+    "clients.target = <'all'|'leader'>",
+    "clients.timeout = <'100ms'|'5s'>",
+    "clients.retries = <1|3>",
+    "clients.breaker = { failures = <1|5>, open_for = <'1s'|'20s'> }",
+    "clients.learn_after = '2s'",
+    "clients.capacity = '40/s'",
+    "actions.remove = { after = <'0s'|'1s'> }",
+    "actions.restart = { after = <'0s'|'2s'>, takes = <'3s'|'10s'><|, again_after = '8s'> }",
+    "actions.fail_over = { after = '1s'<|, demote_after = '2s'><|, stop_after = '3s'> }",
+    "actions = { fail_over = {}, fence = { after = '1s'<|, takes = '10s'> } }",
+    "clients.local_share = <0.5|1.0>",
+    "clients.<async_replication|fencing_tokens> = true",
+];
+
+const WORDS: &[(&str, &[&str])] = &[
+    (
+        "FAULT",
+        &[
+            "kind = 'crash', nodes = NODES, TIMING",
+            "kind = 'crash', nodes = NODES, connections = <'time-out'|'refused'>, TIMING",
+            "kind = 'hang', nodes = NODES, TIMING",
+            "kind = 'pause', nodes = NODES<|, on_resume = 'messages'|, on_resume = 'timers'><|, receive_buffer = 2>, TIMING",
+            "kind = 'pause', nodes = NODES, scope = <'process'|'application'>, TIMING",
+            "kind = 'slow', nodes = NODES, added_delay = <'100ms'|{ kind = 'exponential', mean = '300ms' }>, TIMING",
+            "kind = 'partition', isolate = NODES<|, direction = 'both'|, direction = 'in'|, direction = 'out'>, TIMING",
+            "kind = 'partition', <isolate = NODES|groups = ['n0', 'n1..n2']>, TIMING",
+            "kind = 'degrade', <nodes = NODES|links = { from = 'n0', to = 'all' }>, <loss = 0.3|latency_factor = 4>, TIMING",
+            "kind = 'clock', nodes = NODES, drift = <-500000|-90000|900|70000|3000000>, TIMING",
+            "kind = 'replay', nodes = NODES, period = '1m'<|, offset = '5s'>, events = [EVENT, EVENT]",
+        ],
+    ),
+    (
+        "EVENT",
+        &[
+            "{ kind = <'outage'|'pause'>, at = <'3s'|'8s'|'40s'>, for = <'1s'|'4s'> }",
+            "{ <kind = 'latency', latency = '2s'|kind = 'loss', loss = 0.4>, at = '20s', for = '10s' }",
+        ],
+    ),
+    (
+        "TIMING",
+        &[
+            "<at = '20s'|at = '23s'|at = '50.1s'|at = { between = ['0s', '2m'] }|mtbf = '1m'|every = '31s'>, \
+             for = <'100ms'|'2s'|'2.9s'|'7s'|'25s'|{ kind = 'exponential', mean = '4s' }>",
+            "<at = '21s'|mtbf = '30s'|at = '5s', every = '40s'>, for = <'1s'|'4s'|'12s'>",
+            "at = <'0s'|'25s'|{ between = ['20s', '90s'] }>",
+        ],
+    ),
+    (
+        "NODES",
+        &[
+            "<'n0'|'n1'|'n0..n1'|'n1..n3'|'random:2'|'each'|'each'|'all'|'everybody'>",
+            "<'n0'|'random:1'|'m0'|'monitors'|'leader'|'leader'|'coordinators'|'g0'|'region:west'>",
+        ],
+    ),
+    (
+        "LINK",
+        &[
+            "loss = <0.1|0.3><|, transport = 'tcp'|, transport = 'tcp', rto = '500ms'>",
+            "<latency = LATENCY|bursts = BURSTS|duplicate = 0.2>",
+        ],
+    ),
+    ("BURSTS", &["{ good_to_bad = <0.01|0.05>, bad_to_good = 0.3<|, loss_good = 0.01, loss_bad = 0.7> }"]),
+    (
+        "LATENCY",
+        &[
+            // Constant latencies make many events simultaneous.
+            "{ kind = 'constant', value = <'0s'|'1ms'|'100ms'|'500ms'|'1s'> }",
+            "{ kind = 'constant', value = '100ms' }",
+            "{ kind = 'log-normal', median = '20ms', <p99 = '50ms'|p99 = '3s'|sigma = 1.0><|, floor = '30ms'>, cap = '9s' }",
+            "{ kind = <'normal'|'log-normal'>, mean = '50ms', deviation = '15ms' }",
+            "{ <kind = 'exponential'|kind = 'gamma', shape = 2>, mean = <'10ms'|'250ms'> }",
+            "{ kind = <'pareto'|'weibull'>, scale = '5ms', shape = 1.2, cap = '2s' }",
+            "{ kind = 'mixture', parts = [{ weight = 9, kind = 'constant', value = '1ms' }, \
+             { weight = 1, kind = 'uniform', min = '100ms', max = '2s' }] }",
+            "{ kind = 'empirical', <file = 'measured/ping.log', format = 'ping'\
+             |file = 'measured/pauses.csv', format = 'csv', column = 'pause_ms', unit = 'ms'> }",
+        ],
+    ),
+    ("PHASE", &["<'random'|'aligned'|'300ms'>"]),
+];
+
+/// How likely a setting is tried. Some scenarios are nearly plain, so that rare features do not hide the common ones.
+const CHANCES: [f64; 3] = [0.08, 0.2, 0.35];
+const MAX_FAULTS: u32 = 6;
+
+/// A valid scenario.
+#[derive(Clone)]
+pub(crate) struct Generated {
+    pub table: Table,
+    pub scenario: Scenario,
+}
+
+impl Generated {
+    pub(crate) fn new(seed: u64) -> Generated {
+        let mut choices = Choices::new(seed, 0);
+        let chance = choices.pick(&CHANCES);
+        let mut table = choices.table(&format!("seed = {seed}\n{START}"));
+        merge(&mut table, choices.one_of("cluster", CLUSTERS));
+        let topology = TOPOLOGIES[seed as usize % TOPOLOGIES.len()];
+        merge(&mut table, choices.one_of("topology", &[topology]));
+        let mut generated = Generated::read(table.clone()).unwrap_or_else(|| choices.add_detector(&table));
+        choices.add_some(&mut generated, SETTINGS, chance);
+        choices.add_some(&mut generated, DETECTION, chance);
+        for _ in 0..=choices.0.below(MAX_FAULTS) {
+            generated.try_to_add(choices.table("faults = [{ FAULT }]"));
+        }
+        generated
+    }
+
+    /// The same scenario with another detector, which the number selects. `None` if its topology has none.
+    pub(crate) fn with_other_detector(&self, number: u64) -> Option<Generated> {
+        let mut choices = Choices::new(self.table["seed"].as_integer()? as u64, 1 + number);
+        let mut table = self.table.clone();
+        table.remove("detector")?;
+        table.remove("verdict");
+        let mut other = choices.add_detector(&table);
+        let chance = choices.pick(&CHANCES);
+        choices.add_some(&mut other, DETECTION, chance);
+        Some(other)
+    }
+
+    /// The same scenario without some keys, such as `topology.capacity`, and with further settings. `None` if that is invalid.
+    pub(crate) fn changed(&self, removed: &[&str], added: &str) -> Option<Generated> {
+        let mut table = self.table.clone();
+        for path in removed {
+            match path.split_once('.') {
+                Some((name, key)) => table.get_mut(name).and_then(|inner| inner.as_table_mut()?.remove(key)),
+                None => table.remove(*path),
+            };
+        }
+        merge(&mut table, added.parse().expect("it is TOML"));
+        Generated::read(table)
+    }
+
+    pub(crate) fn text(&self) -> String {
+        text_of(&self.table)
+    }
+
+    fn try_to_add(&mut self, setting: Table) {
+        let mut table = self.table.clone();
+        merge(&mut table, setting);
+        if let Some(valid) = Generated::read(table) {
+            *self = valid;
+        }
+    }
+
+    fn read(table: Table) -> Option<Generated> {
+        let document = Document::parse("generated.toml", &text_of(&table)).expect("it is TOML");
+        Some(Generated { scenario: Scenario::read(&document, project()).ok()?, table })
+    }
+}
+
+/// Files have their full paths, so that the text works in any folder.
+fn text_of(table: &Table) -> String {
+    let folder = project().join("scenarios/measured/").to_string_lossy().replace('\\', "/");
+    table.to_string().replace("measured/", &folder)
+}
+
+/// Adds the keys of `new`. Faults are appended, and a table with another `kind` replaces the old one.
+fn merge(table: &mut Table, new: Table) {
+    for (key, value) in new {
+        match (table.get_mut(&key), value) {
+            (Some(Value::Array(faults)), Value::Array(more)) if key == "faults" => faults.extend(more),
+            (Some(Value::Table(old)), Value::Table(new))
+                if !(old.contains_key("kind") && new.contains_key("kind")) =>
+            {
+                merge(old, new)
+            }
+            (_, value) => _ = table.insert(key, value),
+        }
+    }
+}
+
+struct Choices(Random);
+
+impl Choices {
+    fn new(seed: u64, stream: u64) -> Choices {
+        Choices(RandomStreams::new(seed, stream).of(RandomPurpose::PeerChoice).at(0, 0))
+    }
+
+    fn pick<T: Copy>(&mut self, items: &[T]) -> T {
+        items[self.0.below(items.len() as u32) as usize]
+    }
+
+    /// Makes all choices in a setting.
+    fn table(&mut self, setting: &str) -> Table {
+        let mut text = self.choose(setting);
+        while let Some((word, meanings)) = WORDS.iter().find(|(word, _)| text.contains(word)) {
+            let meaning = self.pick(meanings);
+            text = text.replacen(word, &self.choose(meaning), 1);
+        }
+        text.parse().unwrap_or_else(|error| panic!("{text}\n{error}"))
+    }
+
+    /// Replaces each `<a|b>` by one of its choices.
+    fn choose(&mut self, template: &str) -> String {
+        let mut parts = template.split(['<', '>']);
+        let mut text = parts.next().unwrap_or_default().to_owned();
+        while let (Some(choices), Some(rest)) = (parts.next(), parts.next()) {
+            text += self.pick(&choices.split('|').collect::<Vec<_>>());
+            text += rest;
+        }
+        text
+    }
+
+    /// The table `name` with the keys of one of these lines.
+    fn one_of(&mut self, name: &str, lines: &[&str]) -> Table {
+        let keys = self.pick(lines);
+        self.table(&format!("{name} = {{ {keys} }}"))
+    }
+
+    fn add_detector(&mut self, table: &Table) -> Generated {
+        /// Every topology accepts a timeout, so this many failures mean that something else is wrong.
+        const ATTEMPTS: usize = 100;
+        let attempt = |_| {
+            let mut table = table.clone();
+            merge(&mut table, self.one_of("detector", DETECTORS));
+            Generated::read(table)
+        };
+        (0..ATTEMPTS).find_map(attempt).unwrap_or_else(|| panic!("no detector is valid in\n{table}"))
+    }
+
+    fn add_some(&mut self, generated: &mut Generated, settings: &[&str], chance: f64) {
+        for setting in settings {
+            if self.0.fraction() < chance {
+                generated.try_to_add(self.table(setting));
+            }
+        }
+    }
+}

@@ -1,0 +1,154 @@
+//! What is true of every run. The engine asserts some of it while it runs, and the rest is checked here.
+
+use std::ops::Range;
+
+use hbsim::internals::{
+    Cause, Estimates, MissingCounts, RunControl, RunRecord, Scenario, Status, is_plausible, run_alone,
+    run_in_detail,
+};
+use hbsim::{Metric, Span, Time};
+
+use super::{FEW, Generated, MANY, for_each_scenario};
+
+/// Sums of requests are floating-point numbers.
+const ROUNDING: f64 = 1e-9;
+
+#[test]
+fn all_invariants_hold() {
+    check(FEW);
+}
+
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn all_invariants_hold_in_many_more_scenarios() {
+    check(MANY);
+}
+
+fn check(seeds: Range<u64>) {
+    let were_counted = for_each_scenario(seeds, |generated| {
+        let (scenario, run) = (&generated.scenario, simulate(&generated.scenario));
+        assert!(is_plausible(&run, scenario), "a journal would reject this run");
+        assert_causes_sum_to_totals(&run);
+        assert_each_false_positive_has_a_wrong_opinion(scenario, &run);
+        assert_metrics_are_in_range(&run);
+        assert_no_more_failures_than_requests(&run);
+        assert_only_a_majority_commits(generated);
+        assert_all_messages_are_counted(generated).is_some()
+    });
+    assert!(2 * were_counted.iter().filter(|was_counted| **was_counted).count() >= were_counted.len());
+}
+
+fn simulate(scenario: &Scenario) -> RunRecord {
+    run_alone(scenario, 0, &RunControl::default()).expect("nothing stops it")
+}
+
+/// Each message was delivered, lost, blocked or dropped. A duplicated message counts once or twice.
+///
+/// No message may be on its way at the end. So all nodes crash long before, and nothing replaces them. `None` if the
+/// scenario cannot be changed like that.
+fn assert_all_messages_are_counted(generated: &Generated) -> Option<()> {
+    let ending =
+        "warmup = '0s'\nduration = '1h'\nfaults = [{ kind = 'crash', nodes = 'everybody', at = '150s' }]";
+    let quiet_at_end = generated.changed(&["topology.replaced_after", "actions", "clients"], ending)?;
+    let copies = if generated.text().contains("duplicate") { 2 } else { 1 };
+    let traffic = simulate(&quiet_at_end.scenario).traffic;
+    for (kind, name) in traffic.kinds.iter().enumerate() {
+        let ends = [&traffic.delivered, &traffic.lost, &traffic.blocked, &traffic.dropped];
+        let (sent, ended) = (traffic.sent[kind], ends.iter().map(|counts| counts[kind]).sum::<u64>());
+        assert!((sent..=copies * sent).contains(&ended), "{name}: {sent} sent, {ended} counted: {traffic:?}");
+    }
+    Some(())
+}
+
+fn assert_causes_sum_to_totals(run: &RunRecord) {
+    let outcome = &run.outcome;
+    let mut causes = [0; Cause::ALL.len()];
+    for opinion in &outcome.wrong_opinions {
+        causes[opinion.cause as usize] += 1;
+        let is_explained = match opinion.cause {
+            Cause::ReportedByOther => opinion.missing == MissingCounts::default(),
+            cause => opinion.missing.cause().is_none_or(|missing| missing == cause),
+        };
+        assert!(is_explained, "{opinion:?}");
+        assert!(opinion.start <= opinion.end && opinion.last_heartbeat <= Some(opinion.start), "{opinion:?}");
+        assert!(opinion.late.is_none_or(|late| late <= opinion.end - opinion.start), "{opinion:?}");
+    }
+    assert_eq!(causes, outcome.wrong_opinions_by_cause);
+    assert!(outcome.wrong_opinion_nanos <= outcome.pair_nanos, "{outcome:?}");
+    let estimates = Estimates::of(std::slice::from_ref(run));
+    let value =
+        |name: &str| estimates.get(Metric::from_name(name).expect("a metric")).map(|estimate| estimate.value);
+    for (total, sum) in [
+        ("wrong_opinions", outcome.wrong_opinions_total()),
+        ("false_suspicions", outcome.false_suspicions_total()),
+    ] {
+        // A cause that is impossible in the scenario has no column.
+        let by_cause = Cause::ALL
+            .map(|cause| value(&format!("{total}_{}", cause.name().replace('-', "_"))).unwrap_or(0.0));
+        assert_eq!(value(total), Some(sum as f64), "{total}");
+        assert_eq!(by_cause.iter().sum::<f64>(), sum as f64, "{total}: {by_cause:?}");
+    }
+}
+
+/// Except that the holder of a lease gives up by itself, and that an opinion can begin in the warm-up.
+fn assert_each_false_positive_has_a_wrong_opinion(scenario: &Scenario, run: &RunRecord) {
+    if scenario.topology.kind() != "lease" && scenario.warmup == Span::ZERO {
+        let (false_positives, opinions) = (run.outcome.false_positives, run.outcome.wrong_opinions_total());
+        assert!(
+            false_positives <= opinions,
+            "{false_positives} false positives, but {opinions} wrong opinions"
+        );
+    }
+}
+
+/// No metric is negative, and shares are between 0 and 1.
+fn assert_metrics_are_in_range(run: &RunRecord) {
+    let estimates = Estimates::of(std::slice::from_ref(run));
+    for metric in Metric::ALL {
+        let is_share = [Metric::QueryAccuracy, Metric::Availability].contains(metric);
+        let range = -ROUNDING..=if is_share { 1.0 + ROUNDING } else { f64::INFINITY };
+        let value = estimates.get(*metric).map_or(0.0, |estimate| estimate.value);
+        assert!(range.contains(&value), "{} is {value}", metric.name());
+    }
+}
+
+fn assert_no_more_failures_than_requests(run: &RunRecord) {
+    let clients = run.clients();
+    assert!(clients.failed_total() <= clients.requests * (1.0 + ROUNDING), "{clients:?}");
+}
+
+/// While most nodes of an elected leader are down, every write fails. And no two leaders commit writes at once.
+fn assert_only_a_majority_commits(generated: &Generated) {
+    let replaced = ["clients", "actions.remove", "actions.fail_over", "actions.fence"];
+    let with_clients =
+        generated.changed(&replaced, "warmup = '0s'\nclients = { rate = '1/s', local_share = 0.5 }");
+    let Some(Generated { scenario, .. }) =
+        with_clients.filter(|one| one.scenario.topology.kind() == "leader")
+    else {
+        return;
+    };
+    let output = run_in_detail(&scenario, 0, None, &RunControl::default()).expect("nothing stops it");
+    let history = output.history.expect("there are clients");
+    let is_down = |periods: &[(Status, Range<Time>)], time: Time| {
+        periods
+            .iter()
+            .any(|(status, period)| matches!(status, Status::Crashed { .. }) && period.contains(&time))
+    };
+    let lacks_majority = |time: &Time| {
+        2 * history.nodes().filter(|(_, periods)| is_down(periods, *time)).count()
+            >= scenario.cluster().members as usize
+    };
+    /// The history is sampled in steps of this many nanoseconds.
+    const STEP: u64 = 10_000_000;
+    let times =
+        (0..(output.outcome.end - Time::ZERO).nanos() / STEP).map(|step| Time::from_nanos(step * STEP));
+    let seconds = times.filter(lacks_majority).count() as f64 * STEP as f64 / 1e9;
+    // Sampling can miss a step at both ends of each period.
+    let periods: usize = history.nodes().map(|(_, periods)| periods.len()).sum();
+    let clients = simulate(&scenario).clients();
+    assert!(
+        clients.failed_total() >= seconds - (periods as u64 * 2 * STEP) as f64 / 1e9,
+        "{seconds} s: {clients:?}"
+    );
+    assert_eq!(clients.conflicting_writes, 0.0);
+}

@@ -1,0 +1,127 @@
+//! The fast path, shared traffic and the followed sample give the results of the plain engine.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use hbsim::Metric;
+use hbsim::internals::{Bounds, Estimates, RunControl, RunRecord, Scenario, run_alone, run_together};
+
+use super::{FEW, Generated, MANY, for_each_scenario};
+use crate::fast_path::compare_both_ways;
+
+/// How many other detectors share the traffic of a scenario.
+const OTHER_DETECTORS: u64 = 3;
+
+#[test]
+fn exact_shortcuts_change_no_result() {
+    compare_exact_shortcuts(FEW);
+}
+
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn exact_shortcuts_change_no_result_in_many_more_scenarios() {
+    compare_exact_shortcuts(MANY);
+}
+
+#[test]
+fn a_followed_sample_has_the_same_crashes_and_a_true_interval() {
+    compare_followed_samples(0..30);
+}
+
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn a_followed_sample_has_a_true_interval_in_many_more_scenarios() {
+    compare_followed_samples(30..4_000);
+}
+
+/// How much the shortcuts had to do.
+#[derive(Debug, Default)]
+struct Work {
+    counted_messages: u64,
+    shared_runs: usize,
+    wrong_opinions: u64,
+}
+
+fn compare_exact_shortcuts(seeds: Range<u64>) {
+    let results = for_each_scenario(seeds, |generated| {
+        let output = compare_both_ways(&generated.scenario, "the fast path");
+        let (counted_messages, wrong_opinions) =
+            (output.counted_messages, output.outcome.wrong_opinions_total());
+        let work = Work { counted_messages, shared_runs: compare_shared_traffic(generated), wrong_opinions };
+        (generated.scenario.topology.kind(), work)
+    });
+    let mut totals: BTreeMap<&str, Work> = BTreeMap::new();
+    for (topology, work) in results {
+        let total = totals.entry(topology).or_default();
+        total.counted_messages += work.counted_messages;
+        total.shared_runs += work.shared_runs;
+        total.wrong_opinions += work.wrong_opinions;
+    }
+    // A comparison shows nothing if the shortcut was not taken.
+    for (topology, total) in &totals {
+        let has_fast_path = !["gossip", "swim", "lease"].contains(topology);
+        let can_share = !["swim", "hierarchical", "leader", "lease"].contains(topology);
+        assert_eq!(
+            (total.counted_messages > 0, total.shared_runs > 0),
+            (has_fast_path, can_share),
+            "{totals:#?}"
+        );
+        assert!(total.wrong_opinions > 0, "{totals:#?}");
+    }
+}
+
+/// Returns how many other detectors could share the run.
+fn compare_shared_traffic(generated: &Generated) -> usize {
+    let mut others: Vec<Generated> =
+        (0..OTHER_DETECTORS).filter_map(|number| generated.with_other_detector(number)).collect();
+    others.retain(|other| generated.scenario.shares_traffic_with(&other.scenario));
+    let all: Vec<&Generated> = [generated].into_iter().chain(&others).collect();
+    let scenarios: Vec<&Scenario> = all.iter().map(|one| &one.scenario).collect();
+    let shared = run_together(&scenarios, None, false, 0, &RunControl::default()).expect("nothing stops it");
+    for (one, shared) in all.iter().zip(shared) {
+        let alone = simulate(&one.scenario, 0);
+        assert_eq!(format!("{shared:?}"), format!("{alone:?}"), "shared traffic changes\n{}", one.text());
+    }
+    others.len()
+}
+
+fn simulate(scenario: &Scenario, run: u32) -> RunRecord {
+    run_alone(scenario, run, &RunControl::default()).expect("nothing stops it")
+}
+
+/// An interval of 95 % may be too low now and then, but never by much.
+fn compare_followed_samples(seeds: Range<u64>) {
+    const MAX_SHARE_TOO_LOW: f64 = 0.05;
+    let results = for_each_scenario(seeds, compare_followed_sample);
+    let is_too_low: Vec<bool> = results.into_iter().flatten().collect();
+    let too_low = is_too_low.iter().filter(|is_too_low| **is_too_low).count();
+    assert!(!is_too_low.is_empty(), "no scenario can follow a sample");
+    assert!(
+        too_low as f64 <= MAX_SHARE_TOO_LOW * is_too_low.len() as f64,
+        "{too_low} of {}",
+        is_too_low.len()
+    );
+}
+
+/// Returns whether the upper limit of the false positives is too low; `None` if the scenario cannot follow a sample.
+fn compare_followed_sample(generated: &Generated) -> Option<bool> {
+    /// A sample has about 32 nodes, so that each stands for two or three here.
+    const NODES: u32 = 80;
+    const MAX_FACTOR: f64 = 3.0;
+    // Opinions about the other nodes are missing, so nothing may depend on them.
+    let removed = ["cluster", "topology.avoid", "verdict.limit", "clients", "actions"];
+    let [sample, all] = ["sample", "all"].map(|follow| {
+        let larger =
+            generated.changed(&removed, &format!("cluster.nodes = {NODES}\ntopology.follow = '{follow}'"))?;
+        Some(simulate(&larger.scenario, 0))
+    });
+    let (sample, all) = (sample?, all?);
+    assert_eq!(format!("{:?}", sample.outcome.crashes), format!("{:?}", all.outcome.crashes));
+    let upper_limit = Bounds::from(Estimates::of(&[sample]).get(Metric::FalsePositives)).high;
+    let counted = all.outcome.false_positives as f64;
+    assert!(
+        counted <= MAX_FACTOR * upper_limit,
+        "{counted} false positives, but at most {upper_limit} in the sample"
+    );
+    Some(counted > upper_limit)
+}
