@@ -18,6 +18,7 @@ mod round_trips;
 #[cfg(test)]
 mod tests;
 mod timestamp;
+mod uptimes;
 
 use serde::{Deserialize, Serialize};
 

@@ -57,7 +57,9 @@ impl<'a> Reader<'a> {
             let before = series.entries.len();
             series.add(sequence, entry)?;
             self.pings += series.entries.len() - before;
-        } else if let Some((series, (sent, received))) = self.command.get_mut(host).zip(statistics(result)) {
+        } else if let Some((sent, received)) = statistics(result).filter(|_| self.has_single_pings) {
+            // Before version 5, this is the only line of a host that never replies.
+            let series = self.command.entry(host).or_insert_with(new_series);
             let before = series.entries.len();
             series.add_statistics(sent, received, number);
             self.pings += series.entries.len() - before;

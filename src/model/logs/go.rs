@@ -2,7 +2,9 @@
 //!
 //! The first and the last phase of a collection stop the program. It runs during the others.
 
+use super::uptimes::Uptimes;
 use super::{LoggedPause, PauseLog, Position, Timestamp, after, leading_duration, leading_number};
+use crate::base::config::FileError;
 use crate::base::units::range::TimeRange;
 
 /// The number of the first such line in a text.
@@ -11,18 +13,18 @@ pub(super) fn first_line(text: &str) -> Option<usize> {
 }
 
 /// Reads all pauses.
-pub(super) fn read(file: &str, text: &str) -> PauseLog {
+pub(super) fn read(file: &str, text: &str) -> Result<PauseLog, FileError> {
     let (mut log, mut damaged) = (PauseLog::new(file), Vec::new());
-    let (mut at, mut last_uptime) = (0.0, None);
+    let (mut at, mut uptimes) = (0.0, Uptimes::default());
     for (number, line) in (1..).zip(text.lines()) {
         let Some((uptime, phases)) = collection(line) else {
             damaged.extend((line.contains("gc ") && line.contains(" @")).then_some(number));
             continue;
         };
         // After a restart, the uptime begins again.
-        at += last_uptime
-            .replace(uptime)
-            .map_or(0.0, |last| if uptime < last { uptime } else { uptime - last });
+        let has_restarted = uptimes.last().is_some_and(|last| uptime < last);
+        at += uptimes.last().map_or(0.0, |last| if has_restarted { uptime } else { uptime - last });
+        uptimes.add(uptime, has_restarted, number);
         let (total, first, last) = (phases.iter().sum::<f64>(), phases[0], phases[phases.len() - 1]);
         // A container or syslog may have added the time at which the collection ended.
         let time = Timestamp::leading(line, 0.0).map(|(end, _)| end.plus(-total));
@@ -37,13 +39,14 @@ pub(super) fn read(file: &str, text: &str) -> PauseLog {
         ]);
         log.duration = log.duration.max(at + total);
     }
+    uptimes.check(file)?;
     let times =
         log.entries.iter().map(|pause| pause.start.time).collect::<Option<Vec<_>>>().unwrap_or_default();
     log.period =
         times.first().zip(times.last()).map(|(from, until)| TimeRange { from: *from, until: *until });
     log.note_damaged(&damaged);
     log.notes.push("It does not show for how long goroutines waited or helped the collector.".to_owned());
-    log
+    Ok(log)
 }
 
 /// The uptime at which a collection started, and the lengths of its phases.

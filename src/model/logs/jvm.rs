@@ -3,7 +3,9 @@
 //! A pause is a garbage collection that stops the program, a safepoint, or a stall of one thread. Its line has the time
 //! at which it ended. Only the collections of Java 8 have the time at which they started.
 
+use super::uptimes::Uptimes;
 use super::{LoggedPause, PauseLog, Position, Timestamp, after, leading_duration, leading_number, sorted};
+use crate::base::config::FileError;
 use crate::base::error::printable;
 use crate::base::units::numbers::sort_by_number;
 use crate::base::units::range::TimeRange;
@@ -19,7 +21,7 @@ const LONG_PAUSE_SECONDS: f64 = 0.1;
 const SAFEPOINT: &str = "safepoint";
 
 /// Reads all pauses.
-pub(super) fn read(file: &str, text: &str) -> PauseLog {
+pub(super) fn read(file: &str, text: &str) -> Result<PauseLog, FileError> {
     let mut reader = Reader::default();
     for (number, line) in (1..).zip(text.lines()) {
         reader.now.line = Some(number);
@@ -30,14 +32,15 @@ pub(super) fn read(file: &str, text: &str) -> PauseLog {
         reader.read_java_8_collection(message);
     }
     reader.discard_open_collection();
-    reader.into_log(file)
+    reader.uptimes.check(file)?;
+    Ok(reader.into_log(file))
 }
 
 #[derive(Default)]
 struct Reader {
     /// The current line. `at` is the uptime, summed over all restarts.
     now: Position,
-    last_uptime: Option<f64>,
+    uptimes: Uptimes,
     /// The earliest and the latest time by the wall clock.
     period: Option<TimeRange<Timestamp>>,
     collections: Vec<LoggedPause>,
@@ -76,10 +79,11 @@ impl Reader {
 
     fn advance(&mut self, time: Option<Timestamp>, uptime: Option<f64>) {
         if let Some(uptime) = uptime {
-            let last = self.last_uptime.replace(uptime).unwrap_or(uptime);
+            let last = self.uptimes.last().unwrap_or(uptime);
             let has_restarted = uptime < last - (last / 2.0).min(600.0);
             let elapsed = if has_restarted { 1.0 } else { uptime - last };
             self.now = self.now.plus(elapsed);
+            self.uptimes.add(uptime, has_restarted, self.now.line.unwrap_or_default());
         }
         if let Some(time) = time {
             self.now.time = Some(time);
@@ -90,7 +94,7 @@ impl Reader {
     }
 
     fn has_times(&self) -> bool {
-        self.last_uptime.is_some() || self.period.is_some()
+        self.uptimes.last().is_some() || self.period.is_some()
     }
 
     /// The pause that ends in the current line. Without a length, the line is damaged.
@@ -145,7 +149,7 @@ impl Reader {
         let is_nested = self
             .open_collection
             .as_ref()
-            .is_some_and(|(open, _)| self.last_uptime.is_some() && self.now.at - open.start.at < 0.1);
+            .is_some_and(|(open, _)| self.uptimes.last().is_some() && self.now.at - open.start.at < 0.1);
         for (at, bracket) in message.match_indices(['[', ']']) {
             let inside = &message[at + 1..];
             if bracket == "["

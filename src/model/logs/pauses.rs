@@ -33,7 +33,7 @@ impl PauseLog {
         } else if histogram::is_scrape(text) {
             histogram::read_scrape(file, text)?
         } else if let Some(line) = go::first_line(text) {
-            if !jvm::read(file, text).entries.is_empty() {
+            if !jvm::read(file, text)?.entries.is_empty() {
                 let reason = format!("has pauses of Java, and of Go in line {line}");
                 return Err(file_error(
                     file,
@@ -41,9 +41,9 @@ impl PauseLog {
                     "give only the log of the process that sends heartbeats",
                 ));
             }
-            go::read(file, text)
+            go::read(file, text)?
         } else {
-            jvm::read(file, text)
+            jvm::read(file, text)?
         };
         if log.entries.is_empty() {
             let help = "start HotSpot with -Xlog:gc*,safepoint:file=gc.log:time (Java 8: -Xloggc:gc.log), or a Go program \

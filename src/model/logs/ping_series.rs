@@ -204,10 +204,22 @@ impl PingSeries {
         Ok(())
     }
 
-    /// Adds the lost pings that only the statistics at the end show. In an excerpt, they can be anywhere.
+    /// Adds the lost pings that only the statistics at the end show.
+    ///
+    /// An excerpt has fewer replies than the statistics. The pings after its last line are then lost, unless the
+    /// statistics have too few losses for that.
     pub(super) fn add_statistics(&mut self, sent: usize, received: usize, line: usize) {
-        if self.entries.iter().filter(|entry| entry.has_reply()).count() == received {
-            self.add_losses_until(sent, line);
+        let replies = self.entries.iter().filter(|entry| entry.has_reply()).count();
+        if replies == received {
+            return self.add_losses_until(sent, line);
+        }
+        let Some(first) = self.first_sequence else { return };
+        // This takes the first ping for number 1, as on Linux. Where it has number 0, one loss too many is left.
+        let last = first + self.entries.len() as i64 - 1;
+        let after_last = (sent as i64 - last).rem_euclid(SEQUENCE_NUMBERS) as usize;
+        let unseen_losses = sent.saturating_sub(received).saturating_sub(self.entries.len() - replies);
+        if after_last <= unseen_losses + 1 {
+            self.add_losses_until(self.entries.len() + after_last.min(unseen_losses), line);
         }
     }
 

@@ -211,12 +211,21 @@ impl PingLog {
 
     /// The times in which no ping was sent, as pauses: the machine may have been frozen. The longest one comes first.
     pub(super) fn gaps(&self) -> Vec<LogEvent> {
+        /// A busy machine starts a ping later by up to about this time, without being frozen.
+        const SCHEDULING_DELAY: f64 = 0.1;
+        /// Time stamps in whole seconds make a gap of this length in every second.
+        const COARSE_STAMPS: f64 = 1.0;
         let interval = self.interval();
-        let gap = |ping: &Ping| {
-            let is_gap = ping.interval > 2.0 * interval + ping.round_trip? + 1.0;
-            is_gap.then(|| self.event(ReplayKind::Pause, ping.sent, ping.interval, "no ping was sent"))
+        let is_gap = |ping: &Ping, tolerance: f64| {
+            ping.round_trip.is_some_and(|round_trip| ping.interval > 2.0 * interval + round_trip + tolerance)
         };
-        let mut gaps: Vec<LogEvent> = self.entries.iter().filter_map(gap).collect();
+        let short =
+            self.entries.iter().filter(|ping| is_gap(ping, SCHEDULING_DELAY) && !is_gap(ping, COARSE_STAMPS));
+        let has_coarse_stamps = short.map(|ping| ping.interval).sum::<f64>() > self.duration / 2.0;
+        let tolerance = if has_coarse_stamps { COARSE_STAMPS } else { SCHEDULING_DELAY };
+        let gap = |ping: &Ping| self.event(ReplayKind::Pause, ping.sent, ping.interval, "no ping was sent");
+        let mut gaps: Vec<LogEvent> =
+            self.entries.iter().filter(|ping| is_gap(ping, tolerance)).map(gap).collect();
         sort_by_number(&mut gaps, |gap| -gap.length);
         gaps
     }

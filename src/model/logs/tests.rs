@@ -104,6 +104,62 @@ fn all_versions_of_fping_are_read() {
     }
 }
 
+#[test]
+fn a_log_of_several_processes_is_refused_but_one_with_restarts_is_not() {
+    let go: fn(u32) -> String = |uptime| format!("gc 1 @{uptime}.000s 1%: 0.02+1.3+0.04 ms clock\n");
+    let java: fn(u32) -> String =
+        |uptime| format!("[{uptime}.000s][info][gc] GC(1) Pause Young 9M->8M(9M) 3.000ms\n");
+    let in_turn = |starts: &[u32]| {
+        (0..60).flat_map(|step| starts.iter().map(move |start| start + 10 * step)).collect::<Vec<_>>()
+    };
+    let restarting =
+        (0..40).flat_map(|life| (0..5 + life % 7).map(move |step| 1 + life % 3 + 30 * step)).collect();
+    for (uptimes, is_refused) in [
+        (in_turn(&[86_400, 500]), true),
+        (in_turn(&[90_000, 40_000, 5_000]), true),
+        (in_turn(&[500]), false),
+        (restarting, false),
+    ] {
+        for line in [go, java] {
+            let text: String = uptimes.iter().copied().map(line).collect();
+            let reason = PauseLog::read("log", &text).err().map(|error| error.reason);
+            assert_eq!(
+                reason.is_some_and(|reason| reason.contains("several processes")),
+                is_refused,
+                "{text}"
+            );
+        }
+    }
+}
+
+#[test]
+fn silences_that_only_the_statistics_or_fine_time_stamps_show_are_found() {
+    let excerpt = |received: u32| {
+        (301..=540).map(|number| reply(number, 1)).collect::<String>()
+            + &format!("600 packets transmitted, {received} received, 10% packet loss\n")
+    };
+    let stamped = |time: fn(f64) -> f64| -> String {
+        (1..3000)
+            .map(|number| format!("[{:.3}] {}", 1.7e9 + time(number as f64 / 10.0), reply(number, 2)))
+            .collect()
+    };
+    let silent_host = "a : [0], 84 bytes, 1 ms\na : xmt/rcv/%loss = 1/1/0%\nb : xmt/rcv/%loss = 30/0/100%\n";
+    for (case, text, expected) in [
+        ("an excerpt that ends in an outage", excerpt(540), 60.0..62.0),
+        ("an excerpt that ends before later replies", excerpt(595), 0.0..0.1),
+        (
+            "a stall of eleven intervals",
+            stamped(|time| if time > 150.0 { time + 1.0 } else { time }),
+            1.0..1.2,
+        ),
+        ("time stamps in whole seconds", stamped(f64::floor), 0.0..0.1),
+        ("a host of an old fping that never replies", silent_host.to_owned(), 30.0..42.0),
+    ] {
+        let silence = longest_silence(&text);
+        assert!(expected.contains(&silence), "{case}: {silence} s");
+    }
+}
+
 /// The longest time for which the conditions of a log silence a node.
 fn longest_silence(text: &str) -> f64 {
     let log = PingLog::read("log", text).expect("it can be read");
