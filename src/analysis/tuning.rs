@@ -1,10 +1,11 @@
 //! Reviews an interval and a timeout, and changes them as little as the goals require.
 //!
-//! `settings` lists the values to try, `assessment` has them simulated, and `search` chooses. `detection` plans the
-//! crashes that show a detection time.
+//! `settings` lists the values to try, `assessment` has them simulated, and `search` chooses. `detection` measures the
+//! detection time in a `failure_experiment`.
 
 mod assessment;
 mod detection;
+mod failure_experiment;
 mod goals;
 mod search;
 mod settings;

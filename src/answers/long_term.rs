@@ -56,10 +56,10 @@ pub(super) fn at_once_sentence(rate: &LongTermRate) -> Option<String> {
 }
 
 /// What a rate rests on, and what it leaves out. These sentences belong to the answer.
-pub(super) fn caveats(scenario: &Scenario) -> Vec<String> {
+pub(super) fn caveats(scenario: &Scenario, subject: &str) -> Vec<String> {
     let estimated = scenario.has_estimated_faults().then(|| ESTIMATED.to_owned());
     let left_out =
-        |position| format!("The rate leaves out {}, which occurs only once.", scenario.fault_name(position));
+        |position| format!("{subject} leaves out {}, which occurs only once.", scenario.fault_name(position));
     estimated.into_iter().chain(scenario.one_off_faults().map(left_out)).collect()
 }
 

@@ -13,6 +13,7 @@ use crate::answers::formats::chart::{Chart, Drawing};
 use crate::answers::formats::{Block, Report, Section};
 use crate::base::statistics::Estimate;
 use crate::base::units::numbers::{counted, format_seconds, percent, short_duration};
+use crate::model::faults::Failure;
 use crate::model::metrics::Statistic;
 use table::{comparison, rate_text, values_of};
 
@@ -101,7 +102,7 @@ fn answer(tuning: &Tuning) -> String {
         sentences.push("The real system has no settings for these values.".to_owned());
     }
     if tuning.meets_goals() || missed.contains(&GoalKind::FalsePositives) {
-        sentences.extend(caveats(scenario));
+        sentences.extend(caveats(scenario, "This answer"));
     }
     sentences.join(" ")
 }
@@ -126,9 +127,18 @@ fn review(tuning: &Tuning) -> String {
 fn detection_sentence(tuning: &Tuning) -> String {
     let detection = &tuning.chosen.detection;
     match detection.time.value {
-        f64::INFINITY => format!("{} of the crashes are never detected.", percent(detection.undetected)),
+        f64::INFINITY => never_detected(tuning),
+        time if detection.failure == Failure::Hang => {
+            format!("A hung node is detected within {} (p99).", short_duration(time))
+        }
         time => format!("A dead machine is detected within {} (p99).", short_duration(time)),
     }
+}
+
+fn never_detected(tuning: &Tuning) -> String {
+    let detection = &tuning.chosen.detection;
+    let failures = if detection.failure == Failure::Hang { "hung nodes" } else { "crashes" };
+    format!("{} of the {failures} are never detected.", percent(detection.undetected))
 }
 
 /// What some goals ask for: `detect a crash within 30 s (p99) and survive 10 s`.
@@ -252,7 +262,7 @@ fn why_too_slow(tuning: &Tuning) -> String {
     let detection = &tuning.chosen.detection;
     match detection.time.high {
         f64::INFINITY if detection.undetected > 0.0 => {
-            format!("Cause: {} of the crashes are never detected.", percent(detection.undetected))
+            format!("Cause: {}", never_detected(tuning))
         }
         f64::INFINITY if tuning.goals.detection_or_default().statistic == Statistic::Quantile(1.0) => {
             "Cause: no formula limits this detection time, and no simulation shows a maximum. Use p99 or p999.".to_owned()

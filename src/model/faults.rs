@@ -10,6 +10,7 @@
 mod duration;
 mod monitor_lease;
 mod recurrence;
+mod repeated_failure;
 mod schedule;
 mod selector;
 #[cfg(test)]
@@ -27,6 +28,7 @@ use crate::model::logs::ReplayKind;
 pub(crate) use crash::CrashProfile;
 pub(crate) use monitor_lease::apply_monitor_lease;
 pub(crate) use recurrence::Recurrence;
+pub(crate) use repeated_failure::Failure;
 pub(crate) use schedule::FaultSchedule;
 pub(crate) use selector::{NodeSet, Target};
 pub(crate) use timing::{FaultTiming, StartTimes};

@@ -34,3 +34,4 @@ mod sweeps;
 mod systems;
 mod theory;
 mod trace;
+mod true_answers;

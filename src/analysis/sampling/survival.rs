@@ -16,6 +16,9 @@ const STEPS_TO_DOUBLE: i32 = 16;
 /// Even a first look at a length has this many trials, if one run can hold them.
 const MIN_TRIALS: usize = 4;
 
+/// Phases that trials should hit this often are missed by all of them in only 2 % of the cases.
+const EXPECTED_HITS: f64 = 4.0;
+
 fn length_at(step: i32) -> f64 {
     libm::exp2(f64::from(step) / f64::from(STEPS_TO_DOUBLE))
 }
@@ -114,13 +117,22 @@ impl FaultSampler<'_> {
     /// Shortens a harmful fault until it is harmless in many trials.
     fn harmless_below(&mut self, exposure: usize, harmful: i32) -> Result<f64, Error> {
         let trials = self.trials_of_proof();
-        // A fault that is this much shorter can still be harmful in a phase of the heartbeats that no trial had.
-        let margin = 4.0 * Watch::of(self.scenario).gap / trials as f64;
+        let margin = self.margin(trials);
         let mut length = length_at(harmful - 1);
         while length > margin && self.is_harmful(exposure, length, trials)? {
             length = (length * length_at(-1)).min(length - margin / 2.0);
         }
         Ok((length - margin).max(0.0))
+    }
+
+    /// A fault that is this much shorter than a harmless one can still be harmful, in phases that no trial had.
+    ///
+    /// Just above the longest harmless length, the share of harmful phases grows in proportion to the excess. If both the
+    /// heartbeat and a periodic check must be in the wrong phase, it grows with its square at first.
+    fn margin(&self, trials: usize) -> f64 {
+        let (gap, check) = (Watch::of(self.scenario).gap, self.scenario.detector.check.period().seconds());
+        let unseen_share = EXPECTED_HITS / trials as f64;
+        (unseen_share * gap.max(check)).max((2.0 * unseen_share * gap * check).sqrt())
     }
 
     /// Whether one of at least this many trials causes a false positive.
@@ -137,11 +149,11 @@ impl FaultSampler<'_> {
         }
         let mut key = RunKey::COMMON.with(position as u64).with(length.to_bits());
         (key.is_common, key.is_lossless) = (trials == 1, true);
-        let gap = Watch::of(self.scenario).gap;
+        let cycle = Watch::of(self.scenario).gap.max(self.scenario.detector.check.period().seconds());
         for run in 0..runs {
             let key = key.with(run as u64);
             let first = self.trials.random(key).below(exposure.count() as u32) as usize;
-            let trial = |number| exposure.simultaneous_trials(first + number, length, gap);
+            let trial = |number| exposure.simultaneous_trials(first + number, length, cycle);
             let trials: Vec<_> = (0..per_run).map(trial).collect();
             if self.trials.is_harmful(key, &trials)? {
                 return Ok(true);

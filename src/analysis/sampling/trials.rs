@@ -240,11 +240,11 @@ impl<'a> Trials<'a> {
     fn with_times<'t>(&mut self, key: RunKey, trials: &'t [Trial]) -> Vec<(f64, &'t Trial)> {
         self.faults += trials.len() as u64;
         let mut random = self.streams(key).of(RandomPurpose::FaultSample).at(1, 0);
-        let interval = self.scenario().heartbeat_timing().interval.seconds();
+        let cycle = self.scenario().heartbeat_timing().interval.max(self.scenario().detector.check.period());
         let mut time = self.spacing.warmup + random.fraction() * self.spacing.reaction;
         let mut timed = Vec::new();
         for trial in trials {
-            time += random.fraction() * interval;
+            time += random.fraction() * cycle.seconds();
             timed.push((time, trial));
             time += self.time_for(trial);
         }

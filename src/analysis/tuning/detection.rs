@@ -1,6 +1,7 @@
-//! The detection time of a single crash of a machine, in seconds.
+//! The detection time of a single crash of a machine, in seconds. If the scenario has hangs, they are tried too.
 
 use super::assessment::Evaluator;
+use super::failure_experiment::{FailureExperiment, lasting_faults};
 use super::goals::DetectionGoal;
 use super::settings::{Setting, Settings};
 use crate::analysis::theory::{Prediction, Watch};
@@ -8,17 +9,29 @@ use crate::base::error::Error;
 use crate::base::statistics::{self, Bounds, observations_to_bound};
 use crate::base::units::time::Span;
 use crate::engine::protocol::Latency;
-use crate::model::faults::FaultConfig;
+use crate::model::faults::{Failure, FaultConfig};
 use crate::model::latencies::LatencyDistribution;
 use crate::model::metrics::{CrashDuration, DetectedBy, Estimates, Metric, RunRecord, Statistic};
 use crate::model::scenario::Scenario;
-use crate::model::topologies::DetectionModel;
+use crate::model::topologies::{DetectionModel, TopologyConfig};
 
+/// A 99th percentile has an upper limit from 368 crashes on.
 const MIN_CRASHES: u64 = 400;
+/// A verdict takes up to about this many heartbeats longer than the timeout: the last one may be on its way, and news
+/// must spread.
+const HEARTBEATS_TO_SPREAD: f64 = 5.0;
+/// If failures end undetected, they are tried again with this many times their length.
+const LONGER_FAILURES: f64 = 8.0;
+/// This many times the crashes halve the width of an interval.
+const MORE_CRASHES: u64 = 4;
+/// An interval that is narrower than this factor is not worth more crashes.
+const NARROW: f64 = 1.03;
 
 /// What simulated crashes show.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Detection {
+    /// The kind of failure that is detected last.
+    pub failure: Failure,
     /// The statistic that the goal names.
     pub time: Bounds,
     /// The number of crashes.
@@ -38,25 +51,19 @@ pub(super) fn simulate(
 ) -> Result<Detection, Error> {
     let scenario = settings.with(&setting.assignments)?;
     if has_special_crashes(&scenario) {
-        return Ok(Detection::of(&evaluator.runs(scenario)?, goal));
+        return Ok(Detection::of(&evaluator.runs(scenario)?, goal, Failure::Crash));
     }
-    let mut with_crashes = |crashes: u64, expected: f64| -> Result<Detection, Error> {
-        let changes =
-            [setting.assignments.clone(), crash_experiment(&scenario, goal, crashes, expected)].concat();
-        Ok(Detection::of(&evaluator.runs(settings.with(&changes)?)?, goal))
+    let scenario = match smaller_cluster(&scenario) {
+        Some(nodes) => settings
+            .with(&[setting.assignments.clone(), vec![format!("cluster={{nodes={nodes}}}")]].concat())?,
+        None => scenario,
     };
-    let crashes = match goal.statistic {
-        Statistic::Quantile(level @ ..1.0) => observations_to_bound(level).max(MIN_CRASHES),
-        _ => MIN_CRASHES,
-    };
-    let watch = Watch::of(&scenario);
-    let expected = watch.timeout + watch.wait + 5.0 * watch.gap;
-    let mut detection = with_crashes(crashes, expected)?;
-    if detection.undetected > 0.0 && detection.time.high.is_infinite() {
-        // The nodes may only have restarted too soon.
-        detection = with_crashes(crashes, 8.0 * expected)?;
-    } else if needs_more_crashes(detection.time, goal) {
-        detection = with_crashes(4 * crashes, expected)?;
+    let mut detection = simulate_failures(&scenario, Failure::Crash, goal, evaluator)?;
+    if scenario.faults.iter().any(|fault| matches!(fault, FaultConfig::Hang(_))) {
+        let of_hangs = simulate_failures(&scenario, Failure::Hang, goal, evaluator)?;
+        if of_hangs.time.high > detection.time.high {
+            detection = of_hangs;
+        }
     }
     if goal.statistic == Statistic::Quantile(1.0) && goal.detected_by == DetectedBy::Authority {
         detection.time.high = latest(scenario).unwrap_or(f64::INFINITY).max(detection.time.value);
@@ -64,10 +71,37 @@ pub(super) fn simulate(
     Ok(detection)
 }
 
+fn simulate_failures(
+    scenario: &Scenario,
+    failure: Failure,
+    goal: &DetectionGoal,
+    evaluator: &mut dyn Evaluator,
+) -> Result<Detection, Error> {
+    let mut simulate = |experiment: FailureExperiment| -> Result<Detection, Error> {
+        Ok(Detection::of(&evaluator.runs(experiment.in_scenario(scenario))?, goal, failure))
+    };
+    let count = match goal.statistic {
+        Statistic::Quantile(level @ ..1.0) => observations_to_bound(level).max(MIN_CRASHES),
+        _ => MIN_CRASHES,
+    };
+    let watch = Watch::of(scenario);
+    let expected = watch.timeout + watch.wait + HEARTBEATS_TO_SPREAD * watch.gap;
+    let experiment = FailureExperiment { failure, count, expected, statistic: goal.statistic };
+    let detection = simulate(experiment)?;
+    if detection.undetected > 0.0 && detection.time.high.is_infinite() {
+        // The nodes may only have restarted too soon.
+        simulate(FailureExperiment { expected: LONGER_FAILURES * expected, ..experiment })
+    } else if needs_more_crashes(detection.time, goal) {
+        simulate(FailureExperiment { count: MORE_CRASHES * count, ..experiment })
+    } else {
+        Ok(detection)
+    }
+}
+
 /// Whether only a wide interval keeps a setting from meeting the goal. With few crashes, the slowest one is the upper limit.
 fn needs_more_crashes(time: Bounds, goal: &DetectionGoal) -> bool {
     let is_open = |limit: f64| time.value < limit && limit <= time.high;
-    let is_wide = time.high > 1.03 * time.value && time.high.is_finite();
+    let is_wide = time.high > NARROW * time.value && time.high.is_finite();
     is_wide && (is_open(goal.limit.seconds()) || is_open(goal.limit_with_margin()))
 }
 
@@ -75,6 +109,10 @@ fn needs_more_crashes(time: Bounds, goal: &DetectionGoal) -> bool {
 fn latest(mut scenario: Scenario) -> Option<f64> {
     /// With more packet loss, lost votes and reports delay the detection too often.
     const MAX_LOSS: f64 = 0.001;
+    // The formula knows no faults.
+    if !lasting_faults(&scenario).is_empty() {
+        return None;
+    }
     let is_direct =
         matches!(scenario.topology_model().detection, DetectionModel::Observers { quorum: 1, .. });
     let delivery = &mut scenario.network.default;
@@ -102,82 +140,23 @@ fn has_special_crashes(scenario: &Scenario) -> bool {
     scenario.parameters.is_empty() && scenario.faults.iter().any(is_special)
 }
 
-/// The size of the cluster in which crashes are simulated.
-fn simulated_members(scenario: &Scenario) -> u32 {
+/// The size of a smaller cluster with the same detection times, if there is one. Only the observers of a peer matter.
+fn smaller_cluster(scenario: &Scenario) -> Option<u32> {
     let cluster = scenario.cluster();
-    cluster.members.min(match scenario.topology_model().detection {
-        _ if !scenario.network.links.is_empty() || scenario.clients.is_some() => u32::MAX,
-        // Only the observers of a peer matter.
-        DetectionModel::Observers { observers, .. } if cluster.monitors == 0 => observers + 1,
-        _ => u32::MAX,
-    })
-}
-
-/// The changes to a scenario that replace its faults by at least `needed` crashes. `expected` is about the longest
-/// detection time.
-fn crash_experiment(scenario: &Scenario, goal: &DetectionGoal, needed: u64, expected: f64) -> Vec<String> {
-    const RUNS: u64 = 2;
-    let topology = scenario.topology_model();
-    let interval = topology.heartbeat_schedule.interval.seconds();
-    let members = simulated_members(scenario);
-    // How long a crash and the rest after it last, in detection times. Split votes delay a new leader.
-    let (nodes, rounds, length, rest) = match topology.detection {
-        _ if scenario.topology_properties().elects_leader => {
-            // The time is very random, so more crashes are simulated where they are cheap.
-            let factor = 400.0 / f64::from(members) / Watch::of(scenario).heartbeats.max(10.0);
-            ("leader".to_owned(), needed * (factor as u64).max(1), 3.0, 1.0)
-        }
-        DetectionModel::Observers { .. } if scenario.cluster().monitors == 0 => {
-            ("random:1".to_owned(), needed, 1.5, 0.0)
-        }
-        // A limit for the verdicts would let crashes wait for each other.
-        _ if scenario.verdict.policy.is_some_and(|policy| policy.limit.is_some()) => {
-            ("random:1".to_owned(), needed, 1.5, 0.0)
-        }
-        detection => {
-            let are_independent =
-                scenario.cluster().non_members() > 0 && scenario.topology_properties().capacity.is_none();
-            let at_once = u64::from(members / if are_independent { 2 } else { 10 }).clamp(1, needed / RUNS);
-            let rest = if matches!(detection, DetectionModel::Probes { .. }) { 0.5 } else { 0.0 };
-            (format!("random:{at_once}"), needed.div_ceil(at_once), 1.5, rest)
-        }
+    let DetectionModel::Observers { observers, .. } = scenario.topology_model().detection else {
+        return None;
     };
-    // A crash that ended by itself would shorten the failover.
-    let failover = scenario.clients.map_or(0.0, |clients| expected + clients.delay_after_verdict().seconds());
-    let (length, rest) = ((length * expected).max(failover), rest * expected);
-    let mut changes = Vec::from_iter(
-        (members < scenario.cluster().members).then(|| format!("cluster={{nodes={members}}}")),
-    );
-    let runs = match goal.statistic {
-        // A node that an action has killed may not be back for another crash.
-        _ if scenario.restart_policy().is_some() => rounds.min(needed),
-        Statistic::Mean => 4 * RUNS,
-        Statistic::Quantile(_) => RUNS,
-    };
-    let rounds = if scenario.restart_policy().is_some() { runs } else { rounds };
-    let learning = if scenario.detector.kind.implementation().learns() { 100.0 } else { 10.0 };
-    let policy = scenario.verdict.policy;
-    let recovery =
-        policy.map_or(0.0, |policy| policy.probation.seconds() + f64::from(policy.successes) * interval);
-    // The odd fraction puts each crash at another phase of the heartbeats.
-    let every = (((length + recovery + rest) / interval).ceil() + 10.618) * interval;
-    let start = 2.0 * expected + learning * interval;
-    let (latest_start, duration) =
-        (start + interval, start + every * rounds.div_ceil(runs) as f64 - interval);
-    changes.extend([
-        format!("replications={runs}"),
-        format!("warmup={start:.6}s"),
-        format!("duration={duration:.6}s"),
-        format!(
-            "faults=[{{kind='crash', nodes='{nodes}', at={{between=['{start:.6}s', '{latest_start:.6}s']}}, \
-             every='{every:.6}s', for='{length:.6}s'}}]"
-        ),
-    ]);
-    changes
+    let has_unpaired_node = matches!(scenario.topology, TopologyConfig::Pairs(_)) && cluster.members % 2 == 1;
+    let are_nodes_alike = cluster.monitors == 0
+        && !has_unpaired_node
+        && scenario.network.links.is_empty()
+        && scenario.clients.is_none()
+        && lasting_faults(scenario).is_empty();
+    (are_nodes_alike && observers + 1 < cluster.members).then_some(observers + 1)
 }
 
 impl Detection {
-    fn of(records: &[RunRecord], goal: &DetectionGoal) -> Detection {
+    fn of(records: &[RunRecord], goal: &DetectionGoal, failure: Failure) -> Detection {
         let runs = CrashDuration::Detection(goal.detected_by).samples(records);
         let all = runs.concat();
         let undetected =
@@ -193,6 +172,6 @@ impl Detection {
             .first()
             .and_then(|run| run.clients.as_ref())
             .map(|_| Estimates::of(records).value(Metric::FailoverMean).unwrap_or(f64::INFINITY));
-        Detection { time: estimate.into(), crashes: all.len(), undetected, failover }
+        Detection { failure, time: estimate.into(), crashes: all.len(), undetected, failover }
     }
 }

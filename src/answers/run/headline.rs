@@ -88,7 +88,7 @@ impl RunReport<'_> {
         sentences.splice(..0, [self.restart_loop_sentence(), self.stuck_sentence()].into_iter().flatten());
         if let Some(rate) = self.long_term() {
             sentences.push(rate_sentence(self.scenario, rate));
-            sentences.extend(caveats(self.scenario));
+            sentences.extend(caveats(self.scenario, "The rate"));
         }
         sentences.join(" ")
     }

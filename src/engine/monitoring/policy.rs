@@ -22,6 +22,16 @@ pub enum CheckSchedule {
     Grid(Span),
 }
 
+impl CheckSchedule {
+    /// The time between two checks; zero for a timer.
+    pub(crate) fn period(self) -> Span {
+        match self {
+            CheckSchedule::Timer => Span::ZERO,
+            CheckSchedule::Scan { interval, .. } | CheckSchedule::Grid(interval) => interval,
+        }
+    }
+}
+
 /// Whether a silence of exactly the timeout is still tolerated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]

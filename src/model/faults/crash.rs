@@ -34,6 +34,10 @@ enum AfterCrash {
 impl Keyword for AfterCrash {}
 
 impl Crash {
+    pub(super) fn of_machine(schedule: FaultSchedule) -> Crash {
+        Crash { schedule, connections: AfterCrash::TimeOut }
+    }
+
     /// What predictions need to know.
     pub(crate) fn profile(&self) -> CrashProfile {
         let timing = self.schedule.timing();

@@ -11,7 +11,7 @@ crate::table! {
     /// Which nodes a fault affects, when and for how long.
     pub(crate) struct FaultSchedule(context: FaultReadContext<'_>) {
         /// The affected nodes.
-        nodes: Target = required("n3"),
+        pub(super) nodes: Target = required("n3"),
         #[serde(flatten)]
         pub(super) timing: FaultTiming,
     }

@@ -107,6 +107,15 @@ impl NodeSet {
 }
 
 impl Target {
+    pub(crate) fn leader() -> Target {
+        Target { names: vec!["leader".to_owned()], selection: Selection::Leader }
+    }
+
+    /// This many members, chosen anew each time.
+    pub(crate) fn random(count: u32) -> Target {
+        Target { names: vec![format!("random:{count}")], selection: Selection::Random(count) }
+    }
+
     /// Reads a selector: a string or a list of strings.
     fn read(value: &Value, position: &ValuePosition<'_>, advice: SelectorAdvice<'_>) -> Option<Target> {
         let ValueKind::List(items) = &value.kind else {

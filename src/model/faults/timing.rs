@@ -75,6 +75,12 @@ impl FaultTiming {
     pub(super) const ALWAYS: FaultTiming =
         FaultTiming { at: Some(StartTime::At(Span::ZERO)), every: None, mtbf: None, r#for: None };
 
+    /// Starts at a random time within `first`, and again within each such range after `every`.
+    pub(super) fn repeated(first: MinMax<Span>, every: Span, length: Span) -> FaultTiming {
+        let (at, r#for) = (StartTime::Between { between: first }, FaultDuration::Fixed(length));
+        FaultTiming { at: Some(at), every: Some(every), mtbf: None, r#for: Some(r#for) }
+    }
+
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
         let (key, latest) = match (self.at, self.every) {
             (Some(at), _) => ("at", at.latest()),

@@ -1,0 +1,141 @@
+//! Replaces the few failures of a scenario by enough for a percentile. Times are in seconds.
+//!
+//! Everything else that lasts stays: a slow clock or a monitor that pauses again and again delays real verdicts, too.
+
+use crate::analysis::theory::Watch;
+use crate::base::units::range::MinMax;
+use crate::base::units::time::Span;
+use crate::engine::protocol::Latency;
+use crate::model::faults::{Failure, FaultConfig, Target};
+use crate::model::metrics::Statistic;
+use crate::model::scenario::Scenario;
+use crate::model::topologies::DetectionModel;
+
+/// The interval of a percentile needs two runs. That of a mean compares whole runs, so it needs more.
+const RUNS_FOR_QUANTILE: u64 = 2;
+const RUNS_FOR_MEAN: u64 = 8;
+/// The heartbeats before the first failure. A detector that learns needs a window of them.
+const WARMUP_HEARTBEATS: f64 = 10.0;
+const LEARNING_HEARTBEATS: f64 = 100.0;
+/// The heartbeats between two rounds. The golden ratio in the fraction spreads the rounds evenly over all phases.
+const HEARTBEATS_BETWEEN_ROUNDS: f64 = 10.618;
+/// A fault that recurs must do so this often in the experiment, so that its share of the time is about right.
+const RECURRENCES: f64 = 50.0;
+/// A fault that meets fewer than one in this many failures cannot move a 99th percentile.
+const TOO_RARE: f64 = 100.0;
+/// The time of an election is very random. Small clusters are cheap, so they have more of them: up to about this many
+/// heartbeats for each crash that is needed.
+const HEARTBEATS_FOR_ELECTIONS: f64 = 400.0;
+
+/// What to simulate.
+#[derive(Clone, Copy)]
+pub(super) struct FailureExperiment {
+    pub failure: Failure,
+    /// The smallest number of failures.
+    pub count: u64,
+    /// About the longest detection time.
+    pub expected: f64,
+    pub statistic: Statistic,
+}
+
+/// The failures that happen together, again and again.
+struct Rounds {
+    nodes: Target,
+    count: u64,
+    /// How long a failure and the rest after it last, in detection times.
+    length: f64,
+    rest: f64,
+}
+
+/// The scenario's own faults that never end or that recur, for a run of any length. Failures of members are replaced by
+/// the experiment, and faults that occur once are left out.
+pub(super) fn lasting_faults(scenario: &Scenario) -> Vec<FaultConfig> {
+    let cluster = scenario.cluster();
+    let lasting = |fault: &FaultConfig| {
+        let is_replaced = fault.is_failure() && !fault.implementation().affects_observers(&cluster);
+        let recurs = matches!(fault, FaultConfig::Replay(_)) || fault.long_term_rate(&cluster).is_some();
+        fault
+            .as_permanent(scenario.warmup..scenario.duration)
+            .or_else(|| (recurs && !is_replaced).then(|| fault.clone()))
+    };
+    scenario.own_faults().iter().filter(|fault| !scenario.has_no_effect(fault)).filter_map(lasting).collect()
+}
+
+impl FailureExperiment {
+    /// The scenario with these failures.
+    pub(super) fn in_scenario(self, scenario: &Scenario) -> Scenario {
+        let (rounds, lasting) = (self.rounds(scenario), lasting_faults(scenario));
+        let (runs, rounds_per_run) = match self.statistic {
+            // A node that an action has killed may not be back for another crash.
+            _ if scenario.restart_policy().is_some() => (rounds.count.min(self.count), 1),
+            Statistic::Mean => (RUNS_FOR_MEAN, rounds.count.div_ceil(RUNS_FOR_MEAN)),
+            Statistic::Quantile(_) => (RUNS_FOR_QUANTILE, rounds.count.div_ceil(RUNS_FOR_QUANTILE)),
+        };
+        let interval = scenario.heartbeat_timing().interval.seconds();
+        // A crash that ended by itself would shorten the failover.
+        let failover =
+            scenario.clients.map_or(0.0, |clients| self.expected + clients.delay_after_verdict().seconds());
+        let length = (rounds.length * self.expected).max(failover);
+        let policy = scenario.verdict.policy;
+        let recovery =
+            policy.map_or(0.0, |policy| policy.probation.seconds() + f64::from(policy.successes) * interval);
+        let window = start_window(scenario, &lasting, length, runs * rounds_per_run);
+        let busy = length + recovery + rounds.rest * self.expected + (window - interval);
+        let every = ((busy / interval).ceil() + HEARTBEATS_BETWEEN_ROUNDS) * interval;
+        let learns = scenario.detector.kind.implementation().learns();
+        let warmup =
+            2.0 * self.expected + interval * if learns { LEARNING_HEARTBEATS } else { WARMUP_HEARTBEATS };
+        let duration = warmup + every * rounds_per_run as f64 - interval;
+
+        let [warmup, window, every, length, duration] =
+            [warmup, window, every, length, duration].map(Span::from_seconds);
+        let first = MinMax { min: warmup, max: warmup + window };
+        let failures = FaultConfig::repeated_failure(self.failure, rounds.nodes, first, every, length);
+        let of_conditions = &scenario.faults[scenario.own_faults().len()..];
+        let faults = [&[failures], &lasting[..], of_conditions].concat();
+        Scenario { faults, replications: runs as u32, warmup, duration, ..scenario.clone() }
+    }
+
+    /// As many nodes fail together as can without affecting each other.
+    fn rounds(self, scenario: &Scenario) -> Rounds {
+        let (cluster, properties) = (scenario.cluster(), scenario.topology_properties());
+        let one_by_one = Rounds { nodes: Target::random(1), count: self.count, length: 1.5, rest: 0.0 };
+        match scenario.topology_model().detection {
+            _ if properties.elects_leader => {
+                let heartbeats =
+                    f64::from(cluster.members) * Watch::of(scenario).heartbeats.max(WARMUP_HEARTBEATS);
+                let count = self.count * ((HEARTBEATS_FOR_ELECTIONS / heartbeats) as u64).max(1);
+                // Split votes delay a new leader.
+                Rounds { nodes: Target::leader(), count, length: 3.0, rest: 1.0 }
+            }
+            // Peers watch each other.
+            DetectionModel::Observers { .. } if cluster.monitors == 0 => one_by_one,
+            // A limit for the verdicts would let crashes wait for each other.
+            _ if scenario.verdict.policy.is_some_and(|policy| policy.limit.is_some()) => one_by_one,
+            detection => {
+                let are_independent = cluster.non_members() > 0 && properties.capacity.is_none();
+                let share = if are_independent { 2 } else { 10 };
+                let at_once = u64::from(cluster.members / share).clamp(1, self.count / RUNS_FOR_QUANTILE);
+                let rest = if matches!(detection, DetectionModel::Probes { .. }) { 0.5 } else { 0.0 };
+                Rounds {
+                    nodes: Target::random(at_once as u32),
+                    count: self.count.div_ceil(at_once),
+                    rest,
+                    ..one_by_one
+                }
+            }
+        }
+    }
+}
+
+/// The time within which the failures of a round start. It covers everything periodic, because failures in the same phase
+/// would have the same detection time, and hundreds of them would say no more than one.
+fn start_window(scenario: &Scenario, lasting: &[FaultConfig], length: f64, rounds: u64) -> f64 {
+    let for_fault = |fault: &FaultConfig| {
+        let timing = fault.disturbance_timing()?;
+        let (period, lasts) = (timing.period()?.seconds(), timing.duration()?.quantile(0.5));
+        (period < TOO_RARE * (length + lasts)).then_some(RECURRENCES * period / rounds as f64)
+    };
+    let periods = scenario.heartbeat_timing().interval.max(scenario.detector.check.period());
+    lasting.iter().filter_map(for_fault).fold(periods.seconds(), f64::max)
+}

@@ -1,0 +1,30 @@
+//! The crashes and hangs of an experiment that hbsim plans itself.
+
+use super::{Crash, FaultConfig, FaultSchedule, FaultTiming, Hang, Target};
+use crate::base::units::range::MinMax;
+use crate::base::units::time::Span;
+
+/// What observers should detect.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Failure {
+    /// The whole machine is down, so that no connection is refused.
+    Crash,
+    Hang,
+}
+
+impl FaultConfig {
+    /// A failure that lasts for `length`. Each of the nodes has its own time within `first`, and a new one after `every`.
+    pub(crate) fn repeated_failure(
+        failure: Failure,
+        nodes: Target,
+        first: MinMax<Span>,
+        every: Span,
+        length: Span,
+    ) -> FaultConfig {
+        let schedule = FaultSchedule { nodes, timing: FaultTiming::repeated(first, every, length) };
+        match failure {
+            Failure::Crash => FaultConfig::Crash(Crash::of_machine(schedule)),
+            Failure::Hang => FaultConfig::Hang(Hang { schedule }),
+        }
+    }
+}

@@ -1,0 +1,77 @@
+//! Scenarios in which a shortcut once gave a confident answer that plain runs contradicted.
+
+use serde_json::Value;
+
+use crate::program::hbsim_with_input;
+
+const MONITOR: &str =
+    "topology = { kind = 'centralized', interval = '1s' }\ndetector = { kind = 'timeout', timeout = '5s' }";
+/// Conditions of its own, so that `tune` spends no time on the built-in ones.
+const QUIET: &str = "tests/data/no-rare-faults.toml";
+const CRASHES: &str = "{ kind = 'crash', nodes = 'random:10', at = { between = ['2m', '8m'] } }";
+
+/// The JSON of a command for a scenario on standard input.
+fn json(scenario: &str, command: &str) -> Value {
+    let output = hbsim_with_input(
+        scenario,
+        &format!("{command} --format json").split_whitespace().collect::<Vec<_>>(),
+    );
+    serde_json::from_str(&output.stdout)
+        .unwrap_or_else(|_| panic!("{command}\n{scenario}\n{}", output.stderr))
+}
+
+fn number(value: &Value) -> f64 {
+    value.as_f64().unwrap_or(f64::INFINITY)
+}
+
+#[test]
+fn the_detection_time_of_tune_is_that_of_plain_runs_with_the_faults_that_last() {
+    for fault in [
+        "{ kind = 'clock', nodes = 'm0', at = '0s', drift = -300000 }",
+        "{ kind = 'pause', nodes = 'm0', every = '30s', for = '3s', on_resume = 'messages' }",
+        "{ kind = 'slow', nodes = 'm0', at = '0s', added_delay = '40ms' }",
+    ] {
+        let scenario =
+            format!("replications = 100\ncluster.nodes = 20\n{MONITOR}\nfaults = [{CRASHES}, {fault}]");
+        assert_same_detection_time(&scenario, "-", "");
+    }
+}
+
+/// HDFS checks its nodes every 200 s here. Crashes that share a phase of this check all take the same time.
+#[test]
+fn the_trials_of_tune_meet_a_slow_periodic_check_in_every_phase() {
+    let options = "--nodes 200 --set dfs.namenode.heartbeat.recheck-interval=200000";
+    let review = assert_same_detection_time("", "hdfs-datanode", options);
+    // The timeout is 430 s, and the last heartbeat can be 3 s old.
+    let survived = number(&review["survives_pause_s"]);
+    assert!((0.9 * 427.0..=427.0).contains(&survived), "{survived} s");
+}
+
+/// Returns what `tune` says of the current setting.
+fn assert_same_detection_time(text: &str, name: &str, options: &str) -> Value {
+    let review = json(text, &format!("tune {name} --in {QUIET} {options}"))["current"].clone();
+    let run = json(text, &format!("run {name} --in {QUIET} {options}"));
+    let (promised, counted) = (number(&review["detection"]["value"]), number(&run[0]["detection_s_p99"]));
+    assert!(
+        (promised / counted - 1.0).abs() < 0.05,
+        "{promised} s, but {counted} s in plain runs of {name}\n{text}"
+    );
+    review
+}
+
+#[test]
+fn tune_meets_no_goal_if_some_failures_are_never_detected() {
+    let pairs = "cluster.nodes = 5\ntopology.kind = 'pairs'\ndetector = { kind = 'timeout', timeout = '5s' }";
+    for (text, command, reason) in [
+        ("", "tune hung-node --over detector.misses=3", "100 % of the hung nodes are never detected"),
+        (pairs, "tune - --over detector.timeout=5s", "of the crashes are never detected"),
+    ] {
+        let arguments = format!("{command} --in {QUIET} --detect 10s");
+        let output = hbsim_with_input(text, &arguments.split(' ').collect::<Vec<_>>());
+        assert!(
+            output.code == Some(1) && output.stdout.replace('\n', " ").contains(reason),
+            "{}",
+            output.stdout
+        );
+    }
+}
