@@ -69,6 +69,7 @@ fn answer(tuning: &Tuning) -> String {
         Advice::Change => {
             format!("Use {}. That meets {all_goals} {conditions}.", changes_text(tuning, chosen))
         }
+        Advice::CheckFailed if goals.count() == 0 => format!("Your settings do not work {conditions}."),
         Advice::CheckFailed => {
             format!("Your settings are not shown to {} {conditions}.", goals_text(tuning, &missed))
         }
@@ -82,6 +83,7 @@ fn answer(tuning: &Tuning) -> String {
             format!("No {which} is shown to {} {conditions}.", goals_text(tuning, named))
         }
     }];
+    sentences.extend(not_working_sentence(tuning));
     if tuning.meets_goals() && goals.count() > 0 && goals.false_positives.is_none() {
         let rate = rate_text(goals, chosen.false_positives(goals).value);
         sentences.push(format!("False positives ({rate}) have no goal."));
@@ -98,13 +100,29 @@ fn answer(tuning: &Tuning) -> String {
         sentences
             .extend(chosen.setting.known_problems().iter().map(|warning| format!("Warning: {warning}.")));
     }
-    if tuning.advice != Advice::Keep && !scenario.evidence.is_empty() && scenario.parameters.is_empty() {
+    if tuning.advice != Advice::Keep
+        && goals.count() > 0
+        && !scenario.evidence.is_empty()
+        && scenario.parameters.is_empty()
+    {
         sentences.push("The real system has no settings for these values.".to_owned());
     }
     if tuning.meets_goals() || missed.contains(&GoalKind::FalsePositives) {
         sentences.extend(caveats(scenario, "This answer"));
     }
     sentences.join(" ")
+}
+
+/// Says so if the cluster does not even work without faults, with the user's setting or else with the nearest one.
+fn not_working_sentence(Tuning { current, chosen, .. }: &Tuning) -> Option<String> {
+    let candidates = [("your settings", current), ("the nearest setting", chosen)];
+    let (whose, Candidate { baseline, .. }) =
+        candidates.into_iter().find(|(_, one)| !one.baseline.works())?;
+    let (problem, share) = match baseline.leaderless > baseline.marked_down {
+        true => ("there is no leader", baseline.leaderless),
+        false => ("a node is marked down", baseline.marked_down),
+    };
+    Some(format!("With {whose}, {problem} for {} of the time even without faults.", percent(share)))
 }
 
 /// What the current setting delivers.
@@ -216,19 +234,21 @@ fn remarks(tuning: &Tuning) -> Vec<String> {
 fn options(tuning: &Tuning) -> Vec<String> {
     let Tuning { chosen, goals, .. } = tuning;
     let mut paragraphs = Vec::new();
-    if chosen.meets(GoalKind::Detection, goals) == Some(false) {
+    if goals.detection.is_some_and(|goal| chosen.detection.time.high >= goal.limit.seconds()) {
         paragraphs.push(why_too_slow(tuning));
     }
     if chosen.meets(GoalKind::FalsePositives, goals) == Some(false) {
         paragraphs.push(causes_paragraph(tuning));
         let (rate, limit) = (chosen.false_positives(goals), goals.rate_or_default().limit);
         let cause = chosen.risks.false_positives.causes.first();
-        if rate.value < limit {
+        if (rate.value..=rate.high).contains(&limit) {
             paragraphs.push(
                 "The estimate of the false positives meets the goal, but its upper limit does not."
                     .to_owned(),
             );
-        } else if let Some(cause) = cause.filter(|cause| rate.high * (1.0 - cause.share) < limit) {
+        } else if let Some(cause) =
+            cause.filter(|cause| chosen.baseline.works() && rate.high * (1.0 - cause.share) < limit)
+        {
             paragraphs
                 .push(format!("Option: avoid {}. The other false positives meet the goal.", cause.name));
         }

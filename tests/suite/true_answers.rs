@@ -75,3 +75,20 @@ fn tune_meets_no_goal_if_some_failures_are_never_detected() {
         );
     }
 }
+
+/// The election timeout is shorter than a round trip of 90 ms.
+#[test]
+fn a_cluster_that_does_not_work_without_faults_survives_nothing() {
+    let settings = "--set heartbeat-interval=10 --set election-timeout=70";
+    let latency = "--set network.latency={kind='constant',value='45ms'}";
+    let result = json("", &format!("tune etcd-raft --nodes 3 --in {QUIET} {latency} {settings}"));
+    let answer = result["answer"].as_str().expect("a text");
+    assert!(
+        answer.starts_with("Your settings do not work") && answer.contains("there is no leader for"),
+        "{answer}"
+    );
+    assert!(
+        result["recommendation"].is_null() && number(&result["current"]["survives_outage_s"]) == 0.0,
+        "{result}"
+    );
+}

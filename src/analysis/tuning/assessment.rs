@@ -11,8 +11,13 @@ use crate::analysis::theory::Watch;
 use crate::base::error::Error;
 use crate::base::statistics::Bounds;
 use crate::base::units::time::Span;
-use crate::model::metrics::{LongTermRate, RunRecord, Survival};
+use crate::model::metrics::{LongTermRate, Metric, RunRecord, Survival};
 use crate::model::scenario::Scenario;
+
+/// The first election can take several timeouts.
+const TIMEOUTS_TO_SETTLE: f64 = 4.0;
+/// With this many heartbeats of each node, one more or less changes the messages by a third of a percent.
+const BASELINE_HEARTBEATS: f64 = 300.0;
 
 /// Simulates for a search.
 pub(crate) trait Evaluator {
@@ -55,11 +60,24 @@ impl Risks {
     }
 }
 
-/// The messages of the cluster while all nodes are up.
+/// What the cluster does without faults.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Traffic {
+pub(crate) struct Baseline {
     pub messages_per_s: f64,
     pub bytes_per_s: f64,
+    /// The share of the time without a leader.
+    pub leaderless: f64,
+    /// The share of the time in which a node is marked down.
+    pub marked_down: f64,
+}
+
+impl Baseline {
+    /// Whether the cluster works at all. Otherwise a fault finds nothing to harm, and seems to be survived.
+    pub(crate) fn works(&self) -> bool {
+        /// Heavy packet loss costs a working cluster a few percent of its time. The rate of false positives shows that.
+        const MAX_SHARE_LOST: f64 = 0.05;
+        self.leaderless.max(self.marked_down) < MAX_SHARE_LOST
+    }
 }
 
 /// A setting with what it delivers.
@@ -68,7 +86,7 @@ pub(crate) struct Candidate {
     pub setting: Setting,
     pub detection: Detection,
     pub risks: Risks,
-    pub traffic: Traffic,
+    pub baseline: Baseline,
 }
 
 impl Candidate {
@@ -78,14 +96,15 @@ impl Candidate {
         rate.per_s.times(goals.rate_or_default().unit_factor(rate.members))
     }
 
-    /// Whether it is shown to meet a goal; `None` if there is no such goal.
+    /// Whether it is shown to meet a goal; `None` if there is no such goal. A cluster that does not work meets none.
     pub(crate) fn meets(&self, kind: GoalKind, goals: &Goals) -> Option<bool> {
-        Some(match kind {
+        let is_within_limit = match kind {
             GoalKind::Detection => self.detection.time.high < goals.detection?.limit.seconds(),
             GoalKind::FalsePositives => self.false_positives(goals).high < goals.false_positives?.limit,
             GoalKind::Survival => self.risks.survival.shorter() >= goals.survival?.seconds(),
-            GoalKind::Messages => goals.messages?.allows(self.traffic.messages_per_s),
-        })
+            GoalKind::Messages => goals.messages?.allows(self.baseline.messages_per_s),
+        };
+        Some(is_within_limit && self.baseline.works())
     }
 
     /// The goals that it is not shown to meet.
@@ -102,7 +121,7 @@ pub(super) struct Assessor<'a> {
     detections: BTreeMap<Vec<String>, Detection>,
     risks: BTreeMap<(Vec<String>, Precision), Risks>,
     survivals: BTreeMap<Vec<String>, bool>,
-    traffic: BTreeMap<Vec<String>, Traffic>,
+    baselines: BTreeMap<Vec<String>, Baseline>,
 }
 
 impl<'a> Assessor<'a> {
@@ -111,17 +130,17 @@ impl<'a> Assessor<'a> {
         goals: Goals,
         evaluator: &'a mut dyn Evaluator,
     ) -> Assessor<'a> {
-        let (detections, risks, survivals, traffic) = Default::default();
-        Assessor { settings, goals, evaluator, detections, risks, survivals, traffic }
+        let (detections, risks, survivals, baselines) = Default::default();
+        Assessor { settings, goals, evaluator, detections, risks, survivals, baselines }
     }
 
     pub(super) fn candidate(&mut self, setting: &Setting) -> Result<Candidate, Error> {
-        Ok(Candidate {
-            setting: setting.clone(),
-            detection: self.detection(setting)?,
-            risks: self.risks(setting, Precision::Full)?,
-            traffic: self.traffic(setting)?,
-        })
+        let (detection, mut risks) = (self.detection(setting)?, self.risks(setting, Precision::Full)?);
+        let baseline = self.baseline(setting)?;
+        if !baseline.works() {
+            risks.survival = Survival::default();
+        }
+        Ok(Candidate { setting: setting.clone(), detection, risks, baseline })
     }
 
     pub(super) fn detection(&mut self, setting: &Setting) -> Result<Detection, Error> {
@@ -154,25 +173,28 @@ impl<'a> Assessor<'a> {
         })
     }
 
-    fn traffic(&mut self, setting: &Setting) -> Result<Traffic, Error> {
-        remembered(&mut self.traffic, setting.assignments.clone(), || {
+    fn baseline(&mut self, setting: &Setting) -> Result<Baseline, Error> {
+        remembered(&mut self.baselines, setting.assignments.clone(), || {
             let watch = Watch::of(&setting.scenario);
-            let warmup = Span::from_seconds(4.0 * watch.longest_timeout + watch.gap);
-            let duration = warmup + Span::from_seconds(300.0 * watch.gap);
+            let warmup = Span::from_seconds(TIMEOUTS_TO_SETTLE * watch.longest_timeout + watch.gap);
+            let duration = warmup + Span::from_seconds(BASELINE_HEARTBEATS * watch.gap);
             let scenario = self.settings.with(&setting.assignments)?;
             let without_faults =
                 Scenario { faults: Vec::new(), replications: 1, warmup, duration, ..scenario };
             let run = &self.evaluator.runs(without_faults)?[0];
             let [messages_per_s, bytes_per_s] =
                 [run.sent(), run.traffic.bytes].map(|sum| sum as f64 / run.counted_s);
-            Ok(Traffic { messages_per_s, bytes_per_s })
+            let node_seconds = f64::from(self.settings.current.watched_nodes()) * run.counted_s;
+            let marked_down = run.outcome.false_downtime_nanos as f64 / 1e9 / node_seconds;
+            let leaderless = Metric::Leaderless.total_in(run) / run.counted_s;
+            Ok(Baseline { messages_per_s, bytes_per_s, leaderless, marked_down })
         })
     }
 
     /// Whether it meets the goal for messages, or there is none.
     pub(super) fn is_cheap(&mut self, setting: &Setting) -> Result<bool, Error> {
         let Some(goal) = self.goals.messages else { return Ok(true) };
-        Ok(goal.allows(self.traffic(setting)?.messages_per_s))
+        Ok(goal.allows(self.baseline(setting)?.messages_per_s))
     }
 
     /// Roughly by which factor it misses the goals for false positives and survival. Up to 1, it seems to meet them.
@@ -194,7 +216,8 @@ impl<'a> Assessor<'a> {
 
     /// Whether it is shown to meet all goals except that for the detection time.
     pub(super) fn is_safe(&mut self, setting: &Setting) -> Result<bool, Error> {
-        let may_be_safe = self.is_cheap(setting)? && self.shortfall(setting)?.low <= 1.0;
+        let may_be_safe =
+            self.baseline(setting)?.works() && self.is_cheap(setting)? && self.shortfall(setting)?.low <= 1.0;
         Ok(may_be_safe
             && self.candidate(setting)?.misses(&Goals { detection: None, ..self.goals }).is_empty())
     }

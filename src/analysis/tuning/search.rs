@@ -38,7 +38,7 @@ pub(crate) enum Advice {
     Keep,
     /// Another one does.
     Change,
-    /// The current setting misses a goal, and there is nothing to vary.
+    /// The current setting misses a goal, and there is nothing to vary. Or it has no goal, and does not work.
     CheckFailed,
     /// All settings miss a goal.
     NoSetting,
@@ -78,19 +78,20 @@ pub(crate) fn tune(
         nearest_interval: None,
     };
     let current = search.assessor.candidate(&settings.unchanged()?)?;
-    let (advice, setting) =
-        if current.misses(&goals).is_empty() && (goals.count() == 0 || settings.allows_current()) {
-            (Advice::Keep, current.setting.clone())
-        } else if settings.is_fixed() {
-            (Advice::CheckFailed, current.setting.clone())
-        } else if let Some(found) = search.instead_of(&current)? {
-            (Advice::Change, found)
-        } else {
-            (
-                Advice::NoSetting,
-                search.nearest.take().map_or_else(|| current.setting.clone(), |nearest| nearest.setting),
-            )
-        };
+    let (advice, setting) = if goals.count() == 0 {
+        (if current.baseline.works() { Advice::Keep } else { Advice::CheckFailed }, current.setting.clone())
+    } else if current.misses(&goals).is_empty() && settings.allows_current() {
+        (Advice::Keep, current.setting.clone())
+    } else if settings.is_fixed() {
+        (Advice::CheckFailed, current.setting.clone())
+    } else if let Some(found) = search.instead_of(&current)? {
+        (Advice::Change, found)
+    } else {
+        (
+            Advice::NoSetting,
+            search.nearest.take().map_or_else(|| current.setting.clone(), |nearest| nearest.setting),
+        )
+    };
     let (chosen, scenario) = (search.assessor.candidate(&setting)?, settings.with(&setting.assignments)?);
     let mut tuning = Tuning {
         goals,
@@ -102,7 +103,7 @@ pub(crate) fn tune(
         excluded: None,
         elsewhere: Vec::new(),
     };
-    if !tuning.meets_goals() {
+    if !tuning.meets_goals() && goals.count() > 0 {
         search.add_options(&mut tuning, unrestricted)?;
     }
     Ok(tuning)

@@ -77,7 +77,7 @@ impl Goal {
 
 impl<'a> JsonSetting<'a> {
     fn of(Tuning { goals, .. }: &Tuning, candidate: &'a Candidate) -> JsonSetting<'a> {
-        let Candidate { setting, detection, risks, traffic } = candidate;
+        let Candidate { setting, detection, risks, baseline } = candidate;
         let [is_fast, is_safe] =
             [GoalKind::Detection, GoalKind::FalsePositives].map(|kind| candidate.meets(kind, goals));
         let rate_unit = format!("per {}", goals.rate_or_default().unit());
@@ -101,8 +101,8 @@ impl<'a> JsonSetting<'a> {
             causes: causes
                 .map(|cause| JsonCause { name: &cause.name, share: Number(Some(cause.share)) })
                 .collect(),
-            messages_per_s: Number(Some(traffic.messages_per_s)),
-            bytes_per_s: Number(Some(traffic.bytes_per_s)),
+            messages_per_s: Number(Some(baseline.messages_per_s)),
+            bytes_per_s: Number(Some(baseline.bytes_per_s)),
             warnings: setting.warnings(),
         }
     }
@@ -142,11 +142,11 @@ pub(super) fn table(tuning: &Tuning) -> DataTable {
     columns.extend(tuning.current.detection.failover.map(|_| "failover_s_mean".to_owned()));
     let number = |value: f64| if value.is_finite() { precise_number(value) } else { "inf".to_owned() };
     let row = |name: &str, candidate: &Candidate| {
-        let Candidate { setting, risks, traffic, .. } = candidate;
+        let Candidate { setting, risks, baseline, .. } = candidate;
         let setting = [
             setting.interval().seconds(),
             setting.timeout().seconds(),
-            traffic.messages_per_s,
+            baseline.messages_per_s,
             risks.survival.pause,
             risks.survival.outage,
         ];

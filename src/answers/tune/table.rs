@@ -63,7 +63,7 @@ pub(super) fn rate_text(goals: &Goals, rate: f64) -> String {
 /// Without `all_limits`, an upper limit is only shown if the estimate would seem to meet a goal that is missed.
 fn cells(candidate: &Candidate, goals: &Goals, all_limits: bool) -> Vec<String> {
     let (time, rate, traffic) =
-        (candidate.detection.time, candidate.false_positives(goals), candidate.traffic);
+        (candidate.detection.time, candidate.false_positives(goals), candidate.baseline);
     let limit = goals.detection_or_default().limit.seconds();
     // Long times are in seconds, like the goal. More digits show on which side of it a time is.
     let short = |time: f64| match time {
