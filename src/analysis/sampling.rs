@@ -18,6 +18,7 @@ use crate::base::error::Error;
 use crate::base::statistics::{self, Bounds, WeightedSamples};
 use crate::base::units::numbers::sort_by_number;
 use crate::engine::control::RunControl;
+use crate::model::faults::FaultConfig;
 use crate::model::metrics::{LongTermRate, Metric, RateCause};
 use crate::model::scenario::Scenario;
 use classes::FaultClass;
@@ -129,9 +130,9 @@ impl<'a> FaultSampler<'a> {
         if self.trials.metric() == Metric::FalsePositives {
             let limit = if is_counted { 0.0 } else { ordinary_limit };
             let link = ChanceSilences::expected(self.scenario);
-            let mut calculated = coincidences(&link, &classes, limit);
-            let cautious =
-                ChanceSilences::cautious(self.scenario).map(|link| coincidences(&link, &classes, limit));
+            let mut calculated = coincidences(self.scenario, &link, &classes, limit);
+            let cautious = ChanceSilences::cautious(self.scenario)
+                .map(|link| coincidences(self.scenario, &link, &classes, limit));
             per_s.high += total(&calculated).max(cautious.as_deref().map_or(0.0, total));
             // The simulation overrules the formula. If it has refuted it, only its own upper limit remains.
             calculated.retain(|(name, rate)| name != LOSSES_IN_A_ROW || *rate < limit);
@@ -173,18 +174,32 @@ impl<'a> FaultSampler<'a> {
 
 /// What is too rare even for fault sampling: chance losses in a row, alone or next to a fault that is harmless by itself,
 /// and two such faults in a row. The rate of losses alone is known to be below `limit`.
-fn coincidences(link: &ChanceSilences<'_>, classes: &[FaultClass], limit: f64) -> Vec<(String, f64)> {
+fn coincidences(
+    scenario: &Scenario,
+    link: &ChanceSilences<'_>,
+    classes: &[FaultClass],
+    limit: f64,
+) -> Vec<(String, f64)> {
     let mut parts = vec![(LOSSES_IN_A_ROW.to_owned(), link.rate().min(limit))];
-    let harmless: Vec<&FaultClass> = classes.iter().filter(|class| !class.has_effect()).collect();
+    let is_harmless = |class: &&FaultClass| !class.has_effect() && !class.disturbances.is_empty();
+    let harmless: Vec<&FaultClass> = classes.iter().filter(is_harmless).collect();
     for class in &harmless {
         let rate = class.disturbances.iter().map(|disturbance| link.rate_around(disturbance)).sum();
         parts.push((format!("lost heartbeats around {}", class.name), rate));
-        for next in harmless.iter().filter(|next| next.fault != class.fault) {
+        for next in harmless
+            .iter()
+            .filter(|next| next.fault != class.fault || can_meet_itself(&scenario.faults[class.fault]))
+        {
             let [first, second] = [class, next].map(|class| Disturbance::few_of(&class.disturbances));
             parts.push(("faults that follow each other".to_owned(), link.rate_of_pairs(&first, &second)));
         }
     }
     parts
+}
+
+/// A fault at random times can return at once. A log is replayed at both ends of a link, each time from another point.
+fn can_meet_itself(fault: &FaultConfig) -> bool {
+    fault.disturbance_timing().is_none_or(|timing| timing.is_random())
 }
 
 fn total(parts: &[(String, f64)]) -> f64 {

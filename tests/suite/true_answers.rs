@@ -92,3 +92,20 @@ fn a_cluster_that_does_not_work_without_faults_survives_nothing() {
         "{result}"
     );
 }
+
+/// Each outage is harmless alone.
+#[test]
+fn the_rate_includes_a_fault_that_follows_itself() {
+    let scenario = "duration = '12h'\nreplications = 20\ncluster.nodes = 60\n\
+        topology = { kind = 'centralized', interval = '1s' }\ndetector = { kind = 'timeout', timeout = '7.5s' }\n\
+        faults = [{ kind = 'partition', isolate = 'each', mtbf = '10m', for = { kind = 'uniform', min = '2s', max = '3.95s' } }]";
+    let per_month =
+        number(&json(scenario, &format!("tune - --in {QUIET}"))["current"]["false_positives"]["high"]);
+    let run = &json(scenario, &format!("run - --in {QUIET}"))[0];
+    // These are ten days.
+    let [low, high] = ["false_positives_low", "false_positives_high"].map(|end| 3.0 * number(&run[end]));
+    assert!(
+        low > 0.0 && (low..3.0 * high).contains(&per_month),
+        "at most {per_month}, but counted {low} to {high}"
+    );
+}

@@ -266,7 +266,7 @@ impl FaultTiming {
     }
 
     /// Whether it starts at random times only.
-    pub(super) fn is_random(&self) -> bool {
+    pub(crate) fn is_random(&self) -> bool {
         self.mtbf.is_some()
     }
 
