@@ -131,7 +131,13 @@ pub(crate) fn simulate<T: Topology, D: Detector>(
 ) -> Option<Vec<EngineOutput>> {
     let properties = topology.properties(setup.cluster);
     let followed = Rc::new(match properties.follows_sample {
-        true => FollowedMembers::sample(setup.cluster.members, setup.faults, setup.end, setup.random_streams),
+        true => FollowedMembers::sample(
+            setup.cluster.members,
+            &setup.network.overrides,
+            setup.faults,
+            setup.end,
+            setup.random_streams,
+        ),
         false => FollowedMembers::ALL,
     });
     let detector = |(id, settings)| failure_detector(setup, &properties, &followed, DetectorId(id), settings);

@@ -109,3 +109,10 @@ fn the_rate_includes_a_fault_that_follows_itself() {
         "at most {per_month}, but counted {low} to {high}"
     );
 }
+
+#[test]
+fn a_followed_sample_contains_the_only_node_with_a_bad_link() {
+    let scenario = "duration = '1m'\ncluster.nodes = 300\ntopology = { kind = 'gossip', follow = 'sample' }\n\
+        detector = { kind = 'timeout', timeout = '20s' }\nnetwork.links = [{ from = 'n7', to = 'all', loss = 1.0 }]";
+    assert_eq!(json(scenario, "run - --replications 3")[0]["false_positives"], 3);
+}

@@ -8,9 +8,11 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use super::cluster::NodeId;
 use crate::base::units::time::{Span, Time};
+use crate::engine::network::LinkOverride;
 use crate::engine::protocol::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget};
 use crate::engine::rng::{RandomPurpose, RandomStreams};
 
@@ -52,9 +54,10 @@ impl FollowedMembers {
         (GROUPS_OF_ALL as f64 + kinds_of_faults.min(2) as f64 * growing_groups).min(members)
     }
 
-    /// Chooses a sample for a run with these faults. It does not depend on the detector.
+    /// Chooses a sample for a run with these special links and these faults. It does not depend on the detector.
     pub(crate) fn sample(
         members: u32,
+        links: &[LinkOverride<'_>],
         faults: &[(Time, FaultEvent)],
         end: Time,
         streams: RandomStreams,
@@ -69,7 +72,12 @@ impl FollowedMembers {
                 groups.push(vec![member]);
             } else {
                 strata
-                    .entry((Reverse(length.nanos().checked_ilog2()), side, is_disturbed))
+                    .entry((
+                        Reverse(length.nanos().checked_ilog2()),
+                        side,
+                        is_disturbed,
+                        ends_of_links(member, links),
+                    ))
                     .or_default()
                     .push(member);
             }
@@ -144,6 +152,12 @@ impl FollowedMembers {
     }
 }
 
+/// The special links that begin at a member, and those that end there. Members only stand for others with the same links.
+fn ends_of_links(member: NodeId, links: &[LinkOverride<'_>]) -> Vec<[bool; 2]> {
+    let contains = |ranges: &[Range<u32>]| ranges.iter().any(|range| range.contains(&member.0));
+    links.iter().map(|link| [contains(&link.from), contains(&link.to)]).collect()
+}
+
 /// By member.
 fn exposures(members: u32, faults: &[(Time, FaultEvent)], end: Time) -> Vec<Exposure> {
     let ended = |(time, event): &(Time, FaultEvent)| match event {
@@ -204,6 +218,7 @@ mod tests {
         }
         FollowedMembers::sample(
             MEMBERS,
+            &[],
             &faults,
             Time::ZERO + Span::from_secs(60),
             RandomStreams::new(1, run),
