@@ -77,9 +77,12 @@ fn link_to(input: &ScenarioInput) -> Result<String, Error> {
             .with_help("use one with at most 15 digits"));
     }
     let mut link = form_urlencoded::Serializer::new(String::new());
-    if ScenarioInput::built_in(&input.name).is_ok_and(|built_in| built_in.text == input.text) {
+    if let Some(built_in) =
+        ScenarioInput::built_in(&input.name).ok().filter(|built_in| built_in.text == input.text)
+    {
         link.append_pair("scenario", &input.name);
-        files.clear();
+        // The page has the files of the scenario, but not those that `--set` names.
+        files.retain(|file| built_in.files.iter().all(|known| known.name != file.name));
     } else {
         link.append_pair("text", &input.text);
     }

@@ -565,6 +565,7 @@ fn why_and_warnings_name_shallow_checks_actions_and_unsafe_leases() {
         ("trace fencing", "\"by_action\":true"),
         ("check paused-lease-holder --set topology.renew_deadline=1m", "there can be two leaders"),
         ("check paused-lease-holder --set topology.renew_deadline=1ms", "no node can keep the lease"),
+        ("check paused-lease-holder --set verdict.successes=2", "`probation` and `successes` have no effect"),
     ] {
         let output = hbsim_ok(&command.split(' ').collect::<Vec<_>>());
         let text = (output.stdout + &output.stderr).replace('\n', " ");

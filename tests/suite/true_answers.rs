@@ -116,3 +116,25 @@ fn a_followed_sample_contains_the_only_node_with_a_bad_link() {
         detector = { kind = 'timeout', timeout = '20s' }\nnetwork.links = [{ from = 'n7', to = 'all', loss = 1.0 }]";
     assert_eq!(json(scenario, "run - --replications 3")[0]["false_positives"], 3);
 }
+
+#[test]
+fn an_answer_says_what_makes_its_figures_meaningless() {
+    let cut_off = "faults = [{ kind = 'partition', isolate = 'n0..n8', at = '10s', for = '20s' }]";
+    for (keys, expected) in [
+        (
+            "faults = [{ kind = 'crash', nodes = 'm0', at = '0s' }]",
+            "Nobody watches the nodes for 100 % of the time.",
+        ),
+        (
+            &format!("warmup = '1m'\nactions.fence = {{}}\n{cut_off}"),
+            "Restarts or fencing keep the nodes down for 90 %",
+        ),
+        (
+            "clients.rate = '10/s'\nfaults = [{ kind = 'crash', nodes = 'each', mtbf = '30d', for = '10m' }]",
+            "No request fails in these runs, but they are too short for the crash in faults.0.",
+        ),
+    ] {
+        let output = hbsim_with_input(&format!("cluster.nodes = 10\n{MONITOR}\n{keys}"), &["run", "-"]);
+        assert!(output.stdout.replace('\n', " ").starts_with(expected), "{}{}", output.stdout, output.stderr);
+    }
+}

@@ -4,6 +4,7 @@ use super::RunReport;
 use crate::answers::charts::with_margin;
 use crate::answers::clients::{FAILURE_CAUSES, main_cause_text, request_count};
 use crate::base::units::numbers::{counted, format_number, percent, short_duration, short_number};
+use crate::model::faults::FaultConfig;
 use crate::model::metrics::Metric;
 
 impl RunReport<'_> {
@@ -83,10 +84,24 @@ impl RunReport<'_> {
         let (failed, cause) =
             (self.total(Metric::FailedRequests), main_cause_text(|metric| self.total(metric)));
         match self.value(Metric::FailedRequestsPerMonth) {
-            _ if failed == 0.0 => "No request fails.".to_owned(),
+            _ if failed == 0.0 => match self.too_rare_fault() {
+                Some(fault) => format!("No request fails in these runs, but they are too short for {fault}."),
+                None => "No request fails.".to_owned(),
+            },
             Some(per_month) => format!("{} requests fail per month{cause}.", request_count(per_month)),
             None => format!("{} requests fail per run{cause}.", request_count(failed / self.runs())),
         }
+    }
+
+    /// The name of a fault that recurs, but that the runs may not contain at all.
+    fn too_rare_fault(&self) -> Option<String> {
+        /// With this many expected occurrences, runs without any are as rare as an interval that is wrong.
+        const SURE_TO_OCCUR: f64 = 3.0;
+        let (scenario, simulated) = (self.scenario, self.sum_over_runs(|run| run.counted_s));
+        let is_too_rare = |fault: &FaultConfig| {
+            fault.long_term_rate(&scenario.cluster()).is_some_and(|rate| rate * simulated < SURE_TO_OCCUR)
+        };
+        Some(scenario.fault_name(scenario.faults.iter().position(is_too_rare)?))
     }
 
     pub(super) fn failover_fact(&self) -> Option<String> {
@@ -107,7 +122,10 @@ impl RunReport<'_> {
             retried => format!("; {} per run need a retry", request_count(retried / self.runs())),
         };
         if failed.value == 0.0 {
-            return Some(format!("none at {rate}{retried}"));
+            let caveat = self
+                .too_rare_fault()
+                .map_or(String::new(), |fault| format!("; the runs are too short for {fault}"));
+            return Some(format!("none at {rate}{retried}{caveat}"));
         }
         let (estimate, period) = match self.summary.estimate(Metric::FailedRequestsPerMonth) {
             Some(per_month) => (per_month, "month"),

@@ -85,12 +85,42 @@ impl RunReport<'_> {
         let is_cause = question == Question::Undetected;
         let position = if self.is_about_clients() { usize::from(is_cause) } else { sentences.len() };
         sentences.splice(position..position, self.client_sentences());
-        sentences.splice(..0, [self.restart_loop_sentence(), self.stuck_sentence()].into_iter().flatten());
+        let alarms = [
+            self.restart_loop_sentence(),
+            self.killed_sentence(),
+            // Crashes that are never detected say the same more directly.
+            self.unwatched_sentence().filter(|_| question != Question::Undetected),
+            self.stuck_sentence(),
+        ];
+        sentences.splice(..0, alarms.into_iter().flatten());
         if let Some(rate) = self.long_term() {
             sentences.push(rate_sentence(self.scenario, rate));
             sentences.extend(caveats(self.scenario, "The rate"));
         }
         sentences.join(" ")
+    }
+
+    /// The share of the time of all nodes that a metric in node-seconds has, if it is most of it. The other sentences then
+    /// describe only a small part of what happens.
+    fn most_of_node_time(&self, metric: Metric) -> Option<String> {
+        let all = f64::from(self.scenario.watched_nodes()) * self.sum_over_runs(|run| run.counted_s);
+        let share = self.total(metric) / all;
+        (share > 0.5).then(|| percent(share))
+    }
+
+    fn unwatched_sentence(&self) -> Option<String> {
+        // Only the holder of a lease is watched.
+        let share = self
+            .most_of_node_time(Metric::Unmonitored)
+            .filter(|_| !self.scenario.topology_properties().elects_leader)?;
+        Some(format!("Nobody watches the nodes for {share} of the time."))
+    }
+
+    fn killed_sentence(&self) -> Option<String> {
+        // With a standby, the old leader is meant to stay down.
+        let has_standby = self.scenario.actions.is_some_and(|actions| actions.fail_over.is_some());
+        let share = self.most_of_node_time(Metric::RestartDowntime).filter(|_| !has_standby)?;
+        Some(format!("Restarts or fencing keep the nodes down for {share} of the time."))
     }
 
     fn stuck_sentence(&self) -> Option<String> {

@@ -33,6 +33,7 @@ impl Scenario {
             );
         }
         warnings.extend(self.pause_guard_warning());
+        warnings.extend(self.lease_recovery_warning());
         warnings.extend(self.faults.iter().filter_map(|fault| self.fault_warning(fault)));
         if self.faults.is_empty() {
             warnings.push("this scenario has no faults, so there is no crash to detect".to_owned());
@@ -60,6 +61,13 @@ impl Scenario {
         }
         warnings.extend(self.lease_warning());
         warnings
+    }
+
+    fn lease_recovery_warning(&self) -> Option<String> {
+        let is_lease = matches!(self.topology, TopologyConfig::Lease(_));
+        (is_lease && self.verdict.policy?.requires_recovery()).then(|| {
+            "`probation` and `successes` have no effect, because a node whose lease has expired is no longer watched".to_owned()
+        })
     }
 
     fn lease_warning(&self) -> Option<String> {

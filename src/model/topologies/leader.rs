@@ -31,7 +31,8 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::exchange::{ClusterView, Exchange, RoundTimes};
 use crate::engine::protocol::{
-    Authority, Context, DisconnectPolicy, ElectionRole, Opinion, PayloadId, Properties, Topology, Watches,
+    Authority, Context, DisconnectPolicy, ElectionRole, MissedTimers, Opinion, PayloadId, Properties,
+    Topology, Watches,
 };
 use crate::model::topologies::shared::heartbeat_schedule::Phase;
 use state::MemberState;
@@ -166,6 +167,12 @@ impl Leader {
         if self.heartbeat_schedule.phase == Phase::Aligned && self.heartbeats == HeartbeatSenders::Leader {
             let reason = "heartbeats start when a leader is elected, so they cannot be aligned";
             table.report("phase", reason, "remove phase, or write heartbeats = \"all\"");
+        }
+        if self.heartbeat_schedule.catch_up != MissedTimers::One
+            && self.heartbeats == HeartbeatSenders::Leader
+        {
+            let reason = "`catch_up` has no effect, because a leader sends one heartbeat after a pause";
+            table.report("catch_up", reason, "remove catch_up, or write heartbeats = \"all\"");
         }
     }
 }
