@@ -412,13 +412,14 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             .clear(node_index)
             .into_iter()
             .chain(self.faults.paused_applications.clear(node_index));
-        let lost: Vec<(u8, InFlight<T::Message>)> = waiting
-            .filter_map(|event| match event {
-                ScheduledEvent::Arrival { channel, in_flight } => Some((channel, in_flight)),
-                _ => None,
-            })
-            .collect();
-        lost.iter().for_each(|(channel, in_flight)| self.discard_unread(*channel, in_flight));
+        for event in waiting {
+            match event {
+                ScheduledEvent::Arrival { channel, in_flight } => self.discard_unread(channel, &in_flight),
+                // No other timer of this connection may be left to end it.
+                ScheduledEvent::Tcp(id, _) if self.transit.tcp_connections.exists(id) => self.discard_all(id),
+                _ => (),
+            }
+        }
         self.agenda.periodic_timers.keeps_positions = !self.faults.paused_processes.is_empty();
     }
 

@@ -107,7 +107,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             .fraction(source.at(self.link(client, server).stream_id(), self.now.nanos()).fraction())
     }
 
-    pub(super) fn discard_all(&mut self, id: ConnectionId) {
+    pub(in crate::engine::simulation) fn discard_all(&mut self, id: ConnectionId) {
         for direction in Direction::BOTH {
             let messages = self.transit.tcp_connections.get(id).stream(direction).reset();
             self.discard(id, &messages);
