@@ -7,6 +7,7 @@
 
 mod classes;
 mod exposure;
+mod higher_loss;
 mod log_series;
 mod survival;
 mod trials;
@@ -129,11 +130,16 @@ impl<'a> FaultSampler<'a> {
         per_s.high += left_out + classes.iter().map(FaultClass::uncertainty_of_log).fold(0.0, libm::hypot);
         if self.trials.metric() == Metric::FalsePositives {
             let limit = if is_counted { 0.0 } else { ordinary_limit };
+            let extrapolated = if is_counted { None } else { self.extrapolated_losses()? };
+            let [value, high] = extrapolated.map_or([0.0; 2], |rate| [rate.value, rate.high]);
+            let parts_with = |link: &ChanceSilences<'_>, at_least: f64| {
+                coincidences(self.scenario, link, &classes, link.rate().max(at_least).min(limit))
+            };
             let link = ChanceSilences::expected(self.scenario);
-            let mut calculated = coincidences(self.scenario, &link, &classes, limit);
-            let cautious = ChanceSilences::cautious(self.scenario)
-                .map(|link| coincidences(self.scenario, &link, &classes, limit));
-            per_s.high += total(&calculated).max(cautious.as_deref().map_or(0.0, total));
+            let mut calculated = parts_with(&link, value);
+            let cautious = ChanceSilences::cautious(self.scenario).map(|link| parts_with(&link, high));
+            let expected_high = total(&extrapolated.map_or(calculated.clone(), |_| parts_with(&link, high)));
+            per_s.high += expected_high.max(cautious.as_deref().map_or(0.0, total));
             // The simulation overrules the formula. If it has refuted it, only its own upper limit remains.
             calculated.retain(|(name, rate)| name != LOSSES_IN_A_ROW || *rate < limit);
             per_s.value += total(&calculated);
@@ -173,14 +179,14 @@ impl<'a> FaultSampler<'a> {
 }
 
 /// What is too rare even for fault sampling: chance losses in a row, alone or next to a fault that is harmless by itself,
-/// and two such faults in a row. The rate of losses alone is known to be below `limit`.
+/// and two such faults in a row. `losses_alone` is the rate of the first.
 fn coincidences(
     scenario: &Scenario,
     link: &ChanceSilences<'_>,
     classes: &[FaultClass],
-    limit: f64,
+    losses_alone: f64,
 ) -> Vec<(String, f64)> {
-    let mut parts = vec![(LOSSES_IN_A_ROW.to_owned(), link.rate().min(limit))];
+    let mut parts = vec![(LOSSES_IN_A_ROW.to_owned(), losses_alone)];
     let is_harmless = |class: &&FaultClass| !class.has_effect() && !class.disturbances.is_empty();
     let harmless: Vec<&FaultClass> = classes.iter().filter(is_harmless).collect();
     for class in &harmless {

@@ -110,6 +110,37 @@ fn the_rate_includes_a_fault_that_follows_itself() {
     );
 }
 
+/// The formula for chance losses knows only the longer of the two timeouts in each of these scenarios.
+#[test]
+fn the_rate_of_chance_losses_includes_every_timeout_of_a_leader() {
+    for (keys, loss, days) in [
+        (
+            "cluster.nodes = 2\ndetector = { kind = 'timeout', timeout = '15s' }\n\
+            topology = { kind = 'lease', interval = '1s', renew_deadline = '2500ms' }",
+            0.008,
+            40.0,
+        ),
+        (
+            "cluster.nodes = 3\ndetector = { kind = 'timeout', timeout = '3500ms' }\n\
+            topology = { kind = 'leader', interval = '1s', election_timeout = ['15s', '30s'] }",
+            0.005,
+            80.0,
+        ),
+    ] {
+        let loss = format!("--set network.loss={loss}");
+        let rate = &json(keys, &format!("tune - {loss} --in {QUIET}"))["current"]["false_positives"];
+        let run = &json(keys, &format!("run - {loss} --set duration={days}d --replications 1"))[0];
+        let [low, high] =
+            ["false_positives_low", "false_positives_high"].map(|end| 30.0 / days * number(&run[end]));
+        assert!(
+            low > 0.0
+                && number(&rate["high"]) > low
+                && (low / 2.0..2.0 * high).contains(&number(&rate["value"])),
+            "{rate}, but counted {low} to {high} a month in\n{keys}"
+        );
+    }
+}
+
 #[test]
 fn a_followed_sample_contains_the_only_node_with_a_bad_link() {
     let scenario = "duration = '1m'\ncluster.nodes = 300\ntopology = { kind = 'gossip', follow = 'sample' }\n\

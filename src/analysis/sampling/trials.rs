@@ -196,6 +196,14 @@ impl<'a> Trials<'a> {
         Ok(self.observe(key, 0, &schedule)?.value)
     }
 
+    /// The same for a variant of the scenario, without its recurring faults.
+    pub(super) fn ordinary_in(&mut self, variant: &Scenario, run: u32, length: f64) -> Result<f64, Error> {
+        let mut trials = Trials::new(vec![variant], self.metric, self.control);
+        let value = trials.ordinary(RunKey::COMMON.with(run.into()), &[], 0.0, length);
+        self.spent += trials.spent;
+        value
+    }
+
     /// Whether any of these trials causes a false positive or an unnecessary election.
     pub(super) fn is_harmful(&mut self, key: RunKey, trials: &[Trial]) -> Result<bool, Error> {
         let timed = self.with_times(key, trials);
