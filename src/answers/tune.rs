@@ -15,7 +15,7 @@ use crate::base::statistics::Estimate;
 use crate::base::units::numbers::{counted, format_seconds, percent, short_duration};
 use crate::model::faults::Failure;
 use crate::model::metrics::Statistic;
-use table::{comparison, rate_text, values_of};
+use table::{comparison, rate_text, times_of, values_of};
 
 /// The result of a search.
 pub(crate) fn tuning_report(tuning: &Tuning) -> Report {
@@ -181,7 +181,11 @@ fn goals_text(Tuning { goals, .. }: &Tuning, kinds: &[GoalKind]) -> String {
 
 /// The values in which a setting differs from the current one: `session.timeout.ms=38000`, `a timeout of 9 s`.
 fn changes_text(tuning: &Tuning, candidate: &Candidate) -> String {
-    let (before, mut values) = (values_of(&tuning.current), values_of(candidate));
+    let (mut before, mut values) = (values_of(&tuning.current), values_of(candidate));
+    if values == before && !candidate.setting.assignments.is_empty() {
+        // The change is not in a parameter of the system.
+        (before, values) = (times_of(&tuning.current.setting), times_of(&candidate.setting));
+    }
     if values != before {
         values.retain(|value| !before.contains(value));
     }

@@ -169,3 +169,10 @@ fn an_answer_says_what_makes_its_figures_meaningless() {
         assert!(output.stdout.replace('\n', " ").starts_with(expected), "{}{}", output.stdout, output.stderr);
     }
 }
+
+#[test]
+fn tune_names_a_change_that_is_not_in_a_parameter_of_the_system() {
+    let own_detector = "--set detector={kind='timeout',timeout='9s'}";
+    let result = json("", &format!("tune vrrp --nodes 4 --in {QUIET} {own_detector} --detect 5s"));
+    assert!(result["answer"].as_str().is_some_and(|text| text.starts_with("Use a timeout of 4")), "{result}");
+}

@@ -1,6 +1,6 @@
 //! The table of `hbsim tune`: the chosen setting beside the goals and the current one.
 
-use crate::analysis::tuning::{Candidate, GoalKind, Goals, Tuning};
+use crate::analysis::tuning::{Candidate, GoalKind, Goals, Setting, Tuning};
 use crate::answers::formats::ReportTable;
 use crate::answers::long_term::is_only_limit;
 use crate::base::units::numbers::{
@@ -41,9 +41,11 @@ pub(super) fn values_of(Candidate { setting, .. }: &Candidate) -> Vec<(String, S
         .map(|one| Some((one.name.clone(), one.format(one.value?))))
         .collect::<Option<_>>()
         .unwrap_or_default();
-    if !values.is_empty() {
-        return values;
-    }
+    if values.is_empty() { times_of(setting) } else { values }
+}
+
+/// The interval and the timeout, with the names that hbsim gives them.
+pub(super) fn times_of(setting: &Setting) -> Vec<(String, String)> {
     let own = [("interval", setting.interval()), ("timeout", setting.timeout())];
     own.map(|(name, span)| (name.to_owned(), format_seconds(span.seconds()))).to_vec()
 }
