@@ -2,17 +2,20 @@
 
 import { defineConfig } from "@playwright/test";
 
+// This only ends a test that hangs. On a busy machine, a search of Tune can take minutes.
+const LONGEST_WAIT_MS = 300_000;
+
 export default defineConfig({
   testDir: "tests",
   outputDir: "../../target/web/failures",
   reporter: "list",
   // The page has two threads of its own.
   workers: 1,
-  timeout: 120_000,
-  expect: { timeout: 40_000 },
+  timeout: 2 * LONGEST_WAIT_MS,
+  expect: { timeout: LONGEST_WAIT_MS },
   use: {
     viewport: { width: 1280, height: 900 },
-    actionTimeout: 40_000,
+    actionTimeout: LONGEST_WAIT_MS,
     launchOptions: { executablePath: process.env.CHROMIUM },
   },
 });
