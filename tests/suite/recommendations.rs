@@ -41,7 +41,7 @@ const QUESTIONS: [(&str, Option<&str>); 20] = [
     ("kafka-broker-kraft 6 zone 15s 1/month", KEEP),
     ("elasticsearch 12 zone 45s 1/month", KEEP),
     ("etcd-raft 3 rack 5s 1/month", KEEP),
-    ("hdfs-datanode 200 rack 10m 1/year", Some("dfs.namenode.heartbeat.recheck-interval=200s")),
+    ("hdfs-datanode 200 rack 10m 1/year", Some("dfs.namenode.heartbeat.recheck-interval=180s")),
     ("haproxy 10 rack 10s 1/month", Some("inter=1s fall=4")),
     ("consul-check 30 zone 60s 1/month", Some("interval=5s failures_before_critical=3")),
     ("aws-target 12 zone 60s 1/month", Some("HealthCheckIntervalSeconds=15s UnhealthyThresholdCount=3")),
