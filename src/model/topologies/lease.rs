@@ -40,7 +40,7 @@ crate::table! {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Record {
     holder: Option<NodeId>,
-    /// When it was last changed or renewed. That is also its version.
+    /// When it was last changed or renewed.
     written: Time,
 }
 
@@ -53,8 +53,8 @@ pub(crate) enum Message {
     Record(Record),
     /// From a candidate.
     Read,
-    /// Asks for the lease, unless it was written again after this time.
-    Acquire(Time),
+    /// Asks for the lease, unless the record has changed. The time alone would not show that if messages take none.
+    Acquire(Record),
 }
 
 /// What a member sets timers for.
@@ -134,7 +134,7 @@ impl Lease {
         let now = context.now();
         member.trying_since =
             member.trying_since.filter(|since| now - *since < self.renew_deadline).or(Some(now));
-        send_to_store(context, Message::Acquire(record.written));
+        send_to_store(context, Message::Acquire(record));
     }
 
     /// Whether a candidate may take the lease. It cannot watch itself, so it waits for its own former process to stop.

@@ -18,6 +18,14 @@ fn all_invariants_hold() {
     check(FEW);
 }
 
+/// A lease with a latency of zero changed hands for ever. And a write may wait for nodes that restart.
+#[test]
+fn all_invariants_hold_where_they_once_failed() {
+    for seed in [1769, 2068, 2599] {
+        check_scenario(&Generated::new(seed));
+    }
+}
+
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn all_invariants_hold_in_many_more_scenarios() {
@@ -25,17 +33,20 @@ fn all_invariants_hold_in_many_more_scenarios() {
 }
 
 fn check(seeds: Range<u64>) {
-    let were_counted = for_each_scenario(seeds, |generated| {
-        let (scenario, run) = (&generated.scenario, simulate(&generated.scenario));
-        assert!(is_plausible(&run, scenario), "a journal would reject this run");
-        assert_causes_sum_to_totals(&run);
-        assert_each_false_positive_has_a_wrong_opinion(scenario, &run);
-        assert_metrics_are_in_range(&run);
-        assert_no_more_failures_than_requests(&run);
-        assert_only_a_majority_commits(generated);
-        assert_all_messages_are_counted(generated).is_some()
-    });
+    let were_counted = for_each_scenario(seeds, check_scenario);
     assert!(2 * were_counted.iter().filter(|was_counted| **was_counted).count() >= were_counted.len());
+}
+
+/// Returns whether its messages could be counted.
+fn check_scenario(generated: &Generated) -> bool {
+    let (scenario, run) = (&generated.scenario, simulate(&generated.scenario));
+    assert!(is_plausible(&run, scenario), "a journal would reject this run");
+    assert_causes_sum_to_totals(&run);
+    assert_each_false_positive_has_a_wrong_opinion(scenario, &run);
+    assert_metrics_are_in_range(&run);
+    assert_no_more_failures_than_requests(&run);
+    assert_only_a_majority_commits(generated);
+    assert_all_messages_are_counted(generated).is_some()
 }
 
 fn simulate(scenario: &Scenario) -> RunRecord {
@@ -120,8 +131,9 @@ fn assert_no_more_failures_than_requests(run: &RunRecord) {
 /// While most nodes of an elected leader are down, every write fails. And no two leaders commit writes at once.
 fn assert_only_a_majority_commits(generated: &Generated) {
     let replaced = ["clients", "actions.remove", "actions.fail_over", "actions.fence"];
-    let with_clients =
-        generated.changed(&replaced, "warmup = '0s'\nclients = { rate = '1/s', local_share = 0.5 }");
+    // A patient client would succeed with a write that waits until the majority is back.
+    let clients = "warmup = '0s'\nclients = { rate = '1/s', local_share = 0.5, timeout = '1ns' }";
+    let with_clients = generated.changed(&replaced, clients);
     let Some(Generated { scenario, .. }) =
         with_clients.filter(|one| one.scenario.topology.kind() == "leader")
     else {

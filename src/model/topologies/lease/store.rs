@@ -45,7 +45,7 @@ impl Store {
                     context.heartbeat_received(from, sent);
                 }
             }
-            Message::Acquire(version) if version == self.record.written => {
+            Message::Acquire(seen) if seen == self.record => {
                 return self.hand_over(lease, context, Some(from));
             }
             _ => (),
