@@ -176,3 +176,12 @@ fn tune_names_a_change_that_is_not_in_a_parameter_of_the_system() {
     let result = json("", &format!("tune vrrp --nodes 4 --in {QUIET} {own_detector} --detect 5s"));
     assert!(result["answer"].as_str().is_some_and(|text| text.starts_with("Use a timeout of 4")), "{result}");
 }
+
+#[test]
+fn a_lease_changes_hands_once_even_if_messages_take_no_time() {
+    let scenario = "cluster.nodes = 4\ntopology = { kind = 'lease', interval = '1s' }\n\
+        detector = { kind = 'timeout', timeout = '3s' }\nnetwork.latency = { kind = 'constant', value = '0s' }\n\
+        faults = [{ kind = 'partition', isolate = 'leader', at = '20s', for = '10s' }]";
+    let run = json(scenario, "run - --replications 1 --all-columns");
+    assert_eq!(number(&run[0]["two_leaders_s"]), 0.0, "{run}");
+}

@@ -129,11 +129,14 @@ impl Lease {
         send_to_store(context, Message::Renew);
     }
 
+    /// Since when a member has waited for a reply that can still be in time.
+    fn pending_request(&self, member: &Member, context: &impl Context<Self>) -> Option<Time> {
+        member.trying_since.filter(|since| context.now() - *since < self.renew_deadline)
+    }
+
     /// Asks for the lease. The reply to an earlier request still counts.
     fn acquire(&self, member: &mut Member, context: &mut impl Context<Self>, record: Record) {
-        let now = context.now();
-        member.trying_since =
-            member.trying_since.filter(|since| now - *since < self.renew_deadline).or(Some(now));
+        member.trying_since = self.pending_request(member, context).or(Some(context.now()));
         send_to_store(context, Message::Acquire(record));
     }
 
@@ -168,9 +171,12 @@ impl Lease {
         if !self.store_watches() && is_new {
             watch_holder(member, context, previous.and_then(|previous| previous.holder), record);
         }
-        // A store that ends leases itself also gives one back to the node in whose name it still is.
+        // A store that ends leases itself also gives one back to the node in whose name it still is. One request for that
+        // is enough. If each late reply led to another, duplicates would multiply them without end.
+        let wants_it_back =
+            is_mine && self.store_watches() && self.pending_request(member, context).is_none();
         let is_candidate = !member.leads && !member.is_demoting && !is_answer;
-        if is_candidate && (record.holder.is_none() || is_mine && self.store_watches()) {
+        if is_candidate && (record.holder.is_none() || wants_it_back) {
             self.acquire(member, context, record);
         }
     }
