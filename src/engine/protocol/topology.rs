@@ -214,8 +214,8 @@ pub struct Properties {
 /// How a monitor loses its role.
 #[derive(Clone, Copy, Debug)]
 pub struct MonitorLease {
-    /// It keeps the role in faults that last at most this long.
-    pub duration: Span,
-    /// Whether another machine takes over then. Otherwise the monitor starts again after the fault.
-    pub has_successor: bool,
+    /// Another machine takes over if it is down, paused or isolated for longer.
+    pub replaced_after: Option<Span>,
+    /// It exits if it is isolated for longer, and starts again afterwards. It must be running to notice that.
+    pub exits_after: Option<Span>,
 }

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::base::units::time::Time;
+use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::{FaultEffect, FaultEvent, FaultTarget, MonitorLease, PauseScope};
 
@@ -19,32 +19,37 @@ pub(crate) fn apply_monitor_lease(plan: &mut Vec<(Time, FaultEvent)>, lease: Mon
     let mut takeovers = BTreeMap::new();
     for (start, event) in plan.iter_mut() {
         let FaultEvent::Begin { fault_id, target, effect } = event else { continue };
-        let Some(node) = silenced_node(*target, effect, lease) else { continue };
-        let expiry = *start + lease.duration;
-        if cluster.role(node) != NodeRole::Monitor || ends.get(fault_id).is_some_and(|end| *end <= expiry) {
+        let Some(node) =
+            silenced_node(*target, effect).filter(|node| cluster.role(*node) == NodeRole::Monitor)
+        else {
+            continue;
+        };
+        let expiry = |duration: Option<Span>| {
+            Some(*start + duration?).filter(|expiry| ends.get(fault_id).is_none_or(|end| end > expiry))
+        };
+        let takeover = expiry(lease.replaced_after);
+        let exits = matches!(effect, FaultEffect::Partition(_)) && expiry(lease.exits_after).is_some();
+        if takeover.is_none() && !exits {
             continue;
         }
         if !matches!(effect, FaultEffect::Crash { .. }) {
             (*target, *effect) = (FaultTarget::Node(node), FaultEffect::Crash { refuses_connections: false });
         }
-        if lease.has_successor {
-            takeovers.insert(*fault_id, expiry);
-        }
+        takeovers.extend(takeover.map(|time| (*fault_id, time)));
     }
     plan.retain(|event| end_of(event).is_none_or(|(fault_id, _)| !takeovers.contains_key(&fault_id)));
     plan.extend(takeovers.into_iter().map(|(fault_id, time)| (time, FaultEvent::End { fault_id })));
     plan.sort_by_key(|(time, _)| *time);
 }
 
-/// The node that would lose its role by this fault. Without a successor, it must be running to notice that.
-fn silenced_node(target: FaultTarget, effect: &FaultEffect, lease: MonitorLease) -> Option<NodeId> {
+/// The node that nobody hears from during this fault.
+fn silenced_node(target: FaultTarget, effect: &FaultEffect) -> Option<NodeId> {
     match (target, effect) {
         (FaultTarget::Node(node), FaultEffect::Partition(_)) => Some(node),
         (FaultTarget::Network, FaultEffect::Partition(partition)) => match &partition.sides[..] {
             [isolated] if isolated.len() == 1 && isolated[0].len() == 1 => Some(NodeId(isolated[0].start)),
             _ => None,
         },
-        _ if !lease.has_successor => None,
         (FaultTarget::Node(node), FaultEffect::Crash { .. }) => Some(node),
         (FaultTarget::Node(node), FaultEffect::Pause(pause)) if pause.scope == PauseScope::Process => {
             Some(node)

@@ -34,7 +34,7 @@ crate::table! {
         failover: Option<Failover> = keys_of::<Failover>() => (redundancy == Redundancy::Standby).then_some(failover),
         /// A successor replaces a monitor that is down, paused or isolated for this long, and starts all timeouts again.
         replaced_after: Option<Span> = optional().above(0),
-        /// Without `replaced_after`: a monitor exits if it is isolated for this long, and starts again afterwards.
+        /// A monitor exits if it is isolated for this long, and starts again afterwards.
         exits_after: Option<Span> = optional().above(0),
         /// How fast a monitor processes messages.
         capacity: Option<Capacity> = optional(),
@@ -223,7 +223,7 @@ impl Monitors {
             monitor_lease: self
                 .replaced_after
                 .or(self.exits_after)
-                .map(|duration| MonitorLease { duration, has_successor: self.replaced_after.is_some() }),
+                .map(|_| MonitorLease { replaced_after: self.replaced_after, exits_after: self.exits_after }),
             ..heartbeat_schedule.properties()
         }
     }
