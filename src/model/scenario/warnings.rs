@@ -33,7 +33,7 @@ impl Scenario {
             );
         }
         warnings.extend(self.pause_guard_warning());
-        warnings.extend(self.lease_recovery_warning());
+        warnings.extend(self.warnings_without_effect());
         warnings.extend(self.faults.iter().filter_map(|fault| self.fault_warning(fault)));
         if self.faults.is_empty() {
             warnings.push("this scenario has no faults, so there is no crash to detect".to_owned());
@@ -63,11 +63,28 @@ impl Scenario {
         warnings
     }
 
-    fn lease_recovery_warning(&self) -> Option<String> {
+    /// Keys that other settings make useless. They are no errors, because a sweep may change these settings.
+    fn warnings_without_effect(&self) -> Vec<String> {
         let is_lease = matches!(self.topology, TopologyConfig::Lease(_));
-        (is_lease && self.verdict.policy?.requires_recovery()).then(|| {
-            "`probation` and `successes` have no effect, because a node whose lease has expired is no longer watched".to_owned()
-        })
+        // A preset is ready for a `local_share` that the user adds.
+        let own_clients = self
+            .clients
+            .filter(|_| self.parameters.is_empty() && !matches!(self.topology, TopologyConfig::Leader(_)));
+        let cases = [
+            (
+                is_lease && self.verdict.policy.is_some_and(|policy| policy.requires_recovery()),
+                "`probation` and `successes` have no effect, because a node whose lease has expired is no longer watched",
+            ),
+            (
+                is_lease && self.network.reacts_to_close(),
+                "`on_disconnect` has no effect, because a lease only ends when it expires",
+            ),
+            (
+                own_clients.is_some_and(|clients| clients.async_replication && clients.local_share == 0.0),
+                "`async_replication` has no effect, because no client reaches a leader that is cut off: write a `local_share` above 0",
+            ),
+        ];
+        cases.into_iter().filter(|(applies, _)| *applies).map(|(_, warning)| warning.to_owned()).collect()
     }
 
     fn lease_warning(&self) -> Option<String> {
