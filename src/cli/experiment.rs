@@ -108,6 +108,7 @@ impl ExperimentOptions {
             let mut workspace = self.workspace(session);
             self.store(job).expect("--shard requires --out").open_part(&mut workspace, shard)?;
             job.as_sweep()?.simulate(shard, &mut workspace)?;
+            workspace.check_complete()?;
             Ok(Status::Success)
         })
     }

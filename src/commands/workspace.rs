@@ -152,6 +152,13 @@ impl Workspace {
         Ok(Some(Remark { is_important: true, ..Remark::new(text) }))
     }
 
+    /// An error if the budget has stopped a simulation that is of no use in part.
+    pub(crate) fn check_complete(&self) -> Result<(), Error> {
+        let Some(budget) = self.budget.as_ref().filter(|_| self.is_partial) else { return Ok(()) };
+        let reason = format!("not all runs are finished after {}", budget.length);
+        Err(Error::new(ErrorKind::Incomplete, reason).with_help("run the command again with --resume"))
+    }
+
     /// The error if too few runs are finished.
     pub(super) fn no_results(&self) -> Error {
         match &self.budget {
