@@ -26,6 +26,7 @@ pub(super) fn cluster_text(scenario: &Scenario) -> String {
         ("centralized", _) => format!("{heartbeats} to {monitors}"),
         ("pull", _) => format!("{nodes} {are} probed {every} by {monitors}"),
         ("hierarchical", _) => format!("{heartbeats} to the coordinator of their region"),
+        ("pairs", _) if cluster.members == 1 => "1 node has no partner to send heartbeats to".to_owned(),
         ("gossip", _) => format!("{nodes} gossip {every}"),
         ("swim", _) => format!("{nodes} each probe another node {every}"),
         ("lease", _) => format!("One of {nodes} holds a lease, and renews it {every}"),
