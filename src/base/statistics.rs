@@ -9,6 +9,7 @@
 //! | What is the share, or the average per unit? | [`ratio`]                   |
 //! | How often does a rare event happen?        | [`rate()`], [`count`]        |
 //! | What is the sum of classes with known weights? | [`weighted_sum()`] |
+//! | How does a falling rate continue?          | [`Trend`]                    |
 //! | What do 99 % of the cases not exceed?      | [`PooledSamples`], [`quantile`] |
 //! | How much do two scenarios differ?          | [`compare_paired`], [`compare_unpaired`], [`compare_rates`] |
 //! | … if only their intervals are known?       | [`interval_difference`], [`interval_ratio`] |
@@ -33,6 +34,7 @@ mod paired_difference;
 mod poisson;
 mod quantiles;
 pub(crate) mod special;
+mod trend;
 mod weighted_sum;
 
 pub(crate) use difference::{interval_difference, interval_ratio};
@@ -43,6 +45,7 @@ pub(crate) use paired_difference::{
 };
 pub(crate) use poisson::{count, expected_total_interval, rate};
 pub(crate) use quantiles::{PooledSamples, observations_to_bound, quantile};
+pub(crate) use trend::{CountAt, Trend};
 pub(crate) use weighted_sum::{WeightedSamples, weighted_sum};
 
 /// A value with its 95 % interval.

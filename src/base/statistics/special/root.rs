@@ -5,7 +5,7 @@
 /// `excess_and_slope` returns the value of the function (negative left of the root) and its derivative. A
 /// Newton step is used only if it stays inside the bracket and is at most half the previous step, so the
 /// search always terminates (`rtsafe` in Press et al., "Numerical Recipes", section 9.4).
-pub(super) fn rising_root(
+pub(crate) fn rising_root(
     bracket: (f64, f64),
     start: f64,
     excess_and_slope: impl Fn(f64) -> (f64, f64),
