@@ -8,7 +8,6 @@ mod tests;
 use crate::analysis::single_run::footprint_of;
 use crate::base::units::numbers::format_bytes;
 use crate::base::units::time::Span;
-use crate::engine::network::Transport;
 use crate::engine::outcome::Scorer;
 use crate::engine::outcome::run_outcome::CrashRecord;
 use crate::engine::protocol::Latency;
@@ -29,6 +28,8 @@ pub(crate) struct RunCost {
     pub events: f64,
     /// The share of the time for these events that the fast path saves.
     pub fast_path_saving: f64,
+    /// The time that TCP, bursts and other features of links need without the fast path.
+    pub network_seconds: f64,
     /// The time that the detectors need for more than the events.
     pub detector_seconds: f64,
     /// Bytes of message payload that are read in one run.
@@ -45,6 +46,9 @@ pub(crate) struct RunCost {
 
 /// Events per second of one core, for a rough estimate of the run time.
 const EVENTS_PER_S: f64 = 15e6;
+
+/// The share of time that the fast path saves if all messages take it.
+const FULL_SAVING: f64 = 0.8;
 
 /// Payload bytes that one core reads and merges per second.
 const PAYLOAD_BYTES_PER_S: f64 = 3e9;
@@ -105,6 +109,7 @@ impl RunCost {
                 + detector_cost.deadline_checks
                 + fault_changes,
             fast_path_saving: fast_path_saving(scenario, cost.messages),
+            network_seconds: heartbeat_messages * copies.sent * copies.seconds_per_copy(),
             detector_seconds: detector_cost.seconds,
             payload_bytes: heartbeat_messages * copies.arriving * cost.payload_bytes,
             memory_bytes,
@@ -137,7 +142,8 @@ impl RunCost {
     pub(crate) fn seconds(&self, replications: u32, threads: usize) -> f64 {
         let rounds = f64::from(replications.div_ceil(threads.max(1) as u32));
         let events = self.events * (1.0 - self.fast_path_saving) / EVENTS_PER_S;
-        (events + self.payload_bytes / PAYLOAD_BYTES_PER_S + self.detector_seconds) * rounds
+        let network = self.network_seconds * (1.0 - self.fast_path_saving / FULL_SAVING);
+        (events + network + self.payload_bytes / PAYLOAD_BYTES_PER_S + self.detector_seconds) * rounds
     }
 
     /// How many runs fit into `memory` bytes at once; at least one.
@@ -194,14 +200,13 @@ fn cost_of_member(scenario: &Scenario) -> Cost {
 
 /// The share of time that the fast path saves. Each lost message sends a round through the event queue.
 fn fast_path_saving(scenario: &Scenario, messages_per_round: f64) -> f64 {
-    const WITHOUT_LOSS: f64 = 0.8;
     /// What an interruption of the fast path costs, in rounds of the event queue.
     const COST_OF_LOSS: f64 = 5.0;
     let has_exchanges = scenario.topology_properties().has_exchanges && scenario.restart_policy().is_none();
     if !has_exchanges || !scenario.network.to_network().is_stable() {
         return 0.0;
     }
-    (WITHOUT_LOSS - COST_OF_LOSS * scenario.network.default.loss * messages_per_round).max(0.0)
+    (FULL_SAVING - COST_OF_LOSS * scenario.network.default.loss * messages_per_round).max(0.0)
 }
 
 /// The expected number of state changes that faults cause.
@@ -231,6 +236,19 @@ impl MessageCopies<'_> {
         MessageCopies { sent, arriving, network }
     }
 
+    /// The time for a copy beyond that on a plain link. It was measured in generated scenarios.
+    fn seconds_per_copy(&self) -> f64 {
+        const WITH_TCP: f64 = 400e-9;
+        const WITH_OTHER_FEATURES: f64 = 150e-9;
+        if self.network.has_tcp() {
+            WITH_TCP
+        } else if self.network.links.is_empty() && self.network.to_network().is_stable() {
+            0.0
+        } else {
+            WITH_OTHER_FEATURES
+        }
+    }
+
     /// How many histories a pair has in addition to its own: one for each channel, if there are several.
     fn channel_histories(&self) -> f64 {
         self.network.channels.len() as f64
@@ -247,8 +265,7 @@ impl MessageCopies<'_> {
     /// Memory for TCP connections. Only those with messages in flight need any.
     fn connection_bytes(&self, busy_links: f64) -> f64 {
         const BYTES_PER_CONNECTION: f64 = 700.0;
-        let has_tcp = self.network.deliveries().any(|delivery| delivery.transport() != Transport::Udp);
-        if has_tcp { busy_links * BYTES_PER_CONNECTION } else { 0.0 }
+        if self.network.has_tcp() { busy_links * BYTES_PER_CONNECTION } else { 0.0 }
     }
 
     /// Memory for the state of links with bursts and, for each node, whether its links have overrides.

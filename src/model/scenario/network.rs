@@ -122,7 +122,6 @@ impl NetworkConfig {
     }
 
     fn check_connections(&self, table: &TableReader<'_>, context: &NetworkReadContext<'_>) {
-        let has_tcp = self.deliveries().any(|delivery| delivery.transport() != Transport::Udp);
         let reject = |key: &str, setting: &str, instead: &str| {
             if table.has(key) {
                 table.report(
@@ -133,7 +132,7 @@ impl NetworkConfig {
             }
         };
         let for_reconnecting = ["reconnect_after", "reconnect_delay", "connect_timeout"].into_iter();
-        if !has_tcp && context.default_is_valid {
+        if !self.has_tcp() && context.default_is_valid {
             for key in for_reconnecting.chain(["connection"]) {
                 reject(key, "transport = \"udp\"", "transport = \"tcp\"");
             }
@@ -248,6 +247,11 @@ impl NetworkConfig {
         let default = self.channels.is_empty().then_some(&self.default);
         let links = self.links.iter().map(|link| &link.delivery);
         default.into_iter().chain(links).chain(self.channels.iter().map(|channel| &channel.delivery))
+    }
+
+    /// Whether any link or channel sends lost messages again.
+    pub(crate) fn has_tcp(&self) -> bool {
+        self.deliveries().any(|delivery| delivery.transport() != Transport::Udp)
     }
 
     /// Whether observers react when the connection to a node is closed.
