@@ -12,6 +12,7 @@ mod parameters;
 mod regions;
 mod schema;
 mod steady_state;
+mod time_scale;
 mod traffic;
 mod warnings;
 

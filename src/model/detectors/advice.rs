@@ -48,6 +48,13 @@ pub(crate) trait Advice: DynDetector {
         false
     }
 
+    /// How long it takes until its timeout has settled, if it learns.
+    fn time_to_learn(&self, interval: Span) -> Span {
+        /// From this many heartbeats, a standard deviation is known within a tenth.
+        const HEARTBEATS: u64 = 100;
+        interval.times(HEARTBEATS)
+    }
+
     /// Whether it counts unanswered probes instead of time.
     fn counts_probes(&self) -> bool {
         false

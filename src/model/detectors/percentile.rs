@@ -25,6 +25,8 @@ const RAISE_ABOVE: f64 = 2.0;
 const RAISE_BY: f64 = 0.5;
 /// The timeout is lowered if the percentile is less than this many medians.
 const LOWER_BELOW: f64 = 1.5;
+/// Experiments do not wait for more changes. The defaults need four.
+const MAX_STEPS_TO_LEARN: f64 = 32.0;
 
 crate::table! {
     /// A timeout after the last heartbeat that adapts to the variation of the latency.
@@ -167,6 +169,14 @@ impl Advice for Percentile {
 
     fn learns(&self) -> bool {
         true
+    }
+
+    fn time_to_learn(&self, _: Span) -> Span {
+        let steps = |limit: Span, factor: f64| {
+            libm::log(limit.seconds() / self.timeout.seconds()) / libm::log(factor)
+        };
+        let steps = steps(self.min, 1.0 - self.lower_by).max(steps(self.max, 1.0 + RAISE_BY));
+        self.window + self.hold.scaled(steps.ceil().min(MAX_STEPS_TO_LEARN))
     }
 
     /// Known in advance only if the timeout cannot change.

@@ -1,0 +1,94 @@
+//! The times that the settings of a scenario state, in seconds.
+//!
+//! They say how long an experiment must be, and where a search begins. No result is calculated from them: a protocol can
+//! have further timeouts, and only the engine knows which one expires first.
+
+use super::Scenario;
+use crate::base::units::range::MinMax;
+use crate::base::units::time::Span;
+use crate::engine::monitoring::HeartbeatTimestamp;
+use crate::model::detectors::DetectorKind;
+use crate::model::topologies::{DetectionModel, IntervalMode, WaitsFor};
+
+/// A detector that states no timeout is assumed to wait for this many heartbeats, as most systems do.
+const USUAL_HEARTBEATS: u64 = 3;
+/// After this many heartbeats, every observer has heard from every node.
+const WARMUP_HEARTBEATS: f64 = 10.0;
+
+/// How fast a cluster is.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct TimeScale {
+    /// The mean time from a heartbeat that arrives to the next one.
+    pub gap: f64,
+    /// The time after which the phases of heartbeats and of periodic checks have all occurred.
+    pub cycle: f64,
+    /// The timeout as people state it. A detector that learns has its shortest one.
+    pub timeout: f64,
+    /// The longest timeout, with the wait for a periodic check.
+    pub longest_timeout: f64,
+    /// How long it takes until everything is as before, once heartbeats arrive again.
+    pub recovery: f64,
+    /// How long a cluster runs until its detectors behave as in the long term.
+    pub warmup: f64,
+    /// How many heartbeats or probes the timeout covers.
+    pub heartbeats: f64,
+}
+
+impl Scenario {
+    pub(crate) fn time_scale(&self) -> TimeScale {
+        let (topology, policy) = (self.topology_model(), self.verdict.policy);
+        let interval = topology.heartbeat_schedule.interval.seconds();
+        let (gap, gap_after_failure) = self.gaps();
+        let MinMax { min, max } = self.stated_timeouts();
+        let mut timeout = min + policy.map_or(0.0, |policy| policy.confirm_after.seconds());
+        let mut heartbeats = timeout / interval;
+        if let (DetectorKind::Misses(misses), Some(probe_timeout)) =
+            (&self.detector.kind, topology.probe_timeout)
+        {
+            let probes = f64::from(misses.misses);
+            heartbeats -= probe_timeout.seconds() / interval;
+            timeout += gap + (probes - 1.0) * gap_after_failure - probes * interval;
+        }
+        let recovery = policy.map_or(0.0, |policy| {
+            let hold = policy.local_pause_guard.map_or(0.0, |guard| guard.hold.seconds());
+            hold + policy.probation.seconds() + f64::from(policy.successes) * gap
+        });
+        let check = self.detector.check.period().seconds();
+        // A heartbeat that only counts from the next check waits for one, too.
+        let checks = if self.detector.timestamp == HeartbeatTimestamp::NextScan { 2.0 } else { 1.0 };
+        let longest_timeout = timeout + (max - min) + checks * check;
+        let detector = self.detector.kind.implementation();
+        let learning =
+            if detector.learns() { detector.time_to_learn(Span::from_seconds(gap)).seconds() } else { 0.0 };
+        let warmup = learning.max(WARMUP_HEARTBEATS * gap);
+        TimeScale { gap, cycle: gap.max(check), timeout, longest_timeout, recovery, warmup, heartbeats }
+    }
+
+    fn stated_timeouts(&self) -> MinMax {
+        let interval = self.heartbeat_timing().interval;
+        let of_detector = self.detector.kind.implementation().shortest_time_to_suspicion(interval);
+        let MinMax { min, max } = match (self.topology_model().detection, of_detector) {
+            (DetectionModel::Probes { suspicion_timeout, .. }, _) => suspicion_timeout,
+            (DetectionModel::ElectionTimeout { min, max, .. }, _) => MinMax { min, max },
+            (_, Some(silence)) => MinMax { min: silence.min, max: silence.max },
+            (_, None) => {
+                MinMax { min: interval.times(USUAL_HEARTBEATS), max: interval.times(USUAL_HEARTBEATS) }
+            }
+        };
+        MinMax { min: min.seconds(), max: max.seconds() }
+    }
+
+    /// The mean time after a heartbeat that arrives, and after one that fails.
+    fn gaps(&self) -> (f64, f64) {
+        let topology = self.topology_model();
+        let schedule = topology.heartbeat_schedule;
+        let gap = schedule.interval.seconds() * (1.0 + schedule.mean_jitter());
+        match (topology.next_heartbeat_waits_for, topology.probe_timeout) {
+            _ if schedule.schedule == IntervalMode::FixedRate => (gap, gap),
+            (WaitsFor::Reply(timeout), None) => (gap, timeout.seconds()),
+            (WaitsFor::Reply(timeout), Some(_)) => (gap, gap + timeout.seconds()),
+            (WaitsFor::ReplyTimeout(timeout), _) => (gap + timeout.seconds(), gap + timeout.seconds()),
+            _ => (gap, gap),
+        }
+    }
+}
