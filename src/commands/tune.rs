@@ -34,7 +34,8 @@ impl TuneCommand {
             // Unlike with --in, latency and packet loss that the scenario states itself stay.
             document.set("conditions=zone")?;
         }
-        let all = Settings::of(document, files)?;
+        let mut all = Settings::of(document, files)?;
+        input.set.iter().for_each(|set| all.follow(&set.key));
         let mut settings = all.clone();
         let kept = input.set.iter().filter(|set| settings.keep(&set.key)).count();
         over.iter().try_for_each(|choice| settings.restrict(choice))?;

@@ -60,13 +60,8 @@ impl FaultConfig {
     /// How often it starts in the whole cluster, per second, if that stands for the long term. Failures at fixed times are
     /// only examples, and those without an end occur once.
     pub(crate) fn long_term_rate(&self, cluster: &Cluster) -> Option<f64> {
-        let timing = match self {
-            FaultConfig::Crash(crash) => crash.schedule.timing(),
-            FaultConfig::Hang(hang) => hang.schedule.timing(),
-            _ => self.disturbance_timing()?,
-        };
-        let goes_on = timing.duration().is_some() && (timing.is_random() || !self.is_failure());
-        let period = timing.period().filter(|_| goes_on)?;
+        let timing = self.recurring_timing().filter(|timing| timing.duration().is_some())?;
+        let period = timing.period()?;
         let targets = self.implementation().expected_events(cluster, period)
             / 2.0
             / timing.expected_occurrences(period);
@@ -76,6 +71,15 @@ impl FaultConfig {
     /// Whether it replays an event of this kind.
     pub(crate) fn replays(&self, kind: ReplayKind) -> bool {
         matches!(self, FaultConfig::Replay(replay) if replay.events.iter().any(|event| event.kind == kind))
+    }
+
+    /// When a crash or a hang occurs.
+    pub(crate) fn failure_timing(&self) -> Option<&FaultTiming> {
+        match self {
+            FaultConfig::Crash(crash) => Some(crash.schedule.timing()),
+            FaultConfig::Hang(hang) => Some(hang.schedule.timing()),
+            _ => None,
+        }
     }
 
     /// When the fault disturbs living nodes or their messages; `None` for a crash.

@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 use super::detection::{self, Detection};
 use super::goals::{GoalKind, Goals};
 use super::settings::{Setting, Settings};
-use crate::analysis::theory::Watch;
 use crate::base::error::Error;
 use crate::base::statistics::Bounds;
 use crate::base::units::time::Span;
@@ -167,25 +166,29 @@ impl<'a> Assessor<'a> {
 
     fn survives(&mut self, setting: &Setting, length: Span) -> Result<bool, Error> {
         remembered(&mut self.survivals, setting.assignments.clone(), || {
-            let watch = Watch::of(&setting.scenario);
-            let is_possible = length.seconds() < watch.longest_timeout + watch.gap;
+            let scale = setting.scenario.time_scale();
+            let is_possible = length.seconds() < scale.longest_timeout + scale.gap;
             Ok(is_possible && self.evaluator.survives(&self.settings.with(&setting.assignments)?, length)?)
         })
     }
 
     fn baseline(&mut self, setting: &Setting) -> Result<Baseline, Error> {
         remembered(&mut self.baselines, setting.assignments.clone(), || {
-            let watch = Watch::of(&setting.scenario);
-            let warmup = Span::from_seconds(TIMEOUTS_TO_SETTLE * watch.longest_timeout + watch.gap);
-            let duration = warmup + Span::from_seconds(BASELINE_HEARTBEATS * watch.gap);
+            let scale = setting.scenario.time_scale();
+            let warmup = Span::from_seconds(TIMEOUTS_TO_SETTLE * scale.longest_timeout + scale.gap);
+            let duration = warmup + Span::from_seconds(BASELINE_HEARTBEATS * scale.gap);
             let scenario = self.settings.with(&setting.assignments)?;
             let without_faults =
                 Scenario { faults: Vec::new(), replications: 1, warmup, duration, ..scenario };
             let run = &self.evaluator.runs(without_faults)?[0];
             let [messages_per_s, bytes_per_s] =
                 [run.sent(), run.traffic.bytes].map(|sum| sum as f64 / run.counted_s);
-            let node_seconds = f64::from(self.settings.current.watched_nodes()) * run.counted_s;
-            let marked_down = run.outcome.false_downtime_nanos as f64 / 1e9 / node_seconds;
+            // One node that is always marked down would hardly show in the average of many.
+            let nodes = Some(run.outcome.stuck_down)
+                .filter(|stuck| *stuck > 0)
+                .unwrap_or(self.settings.current.watched_nodes().into());
+            let marked_down =
+                (run.outcome.false_downtime_nanos as f64 / 1e9 / (nodes as f64 * run.counted_s)).min(1.0);
             let leaderless = Metric::Leaderless.total_in(run) / run.counted_s;
             Ok(Baseline { messages_per_s, bytes_per_s, leaderless, marked_down })
         })
@@ -206,7 +209,7 @@ impl<'a> Assessor<'a> {
         if let Some(goal) = self.goals.survival {
             let needed = match self.survives(setting, goal)? {
                 true => 0.0,
-                false => 1.0 + goal.seconds() / Watch::of(&setting.scenario).timeout,
+                false => 1.0 + goal.seconds() / setting.scenario.time_scale().timeout,
             };
             let [low, value, high] = [factor.low, factor.value, factor.high].map(|end| end.max(needed));
             factor = Bounds { low, value, high };

@@ -4,7 +4,7 @@ use super::assessment::Evaluator;
 use super::failure_experiment::{FailureExperiment, lasting_faults};
 use super::goals::DetectionGoal;
 use super::settings::{Setting, Settings};
-use crate::analysis::theory::{Prediction, Watch};
+use crate::analysis::theory::Prediction;
 use crate::base::error::Error;
 use crate::base::statistics::{self, Bounds, observations_to_bound};
 use crate::base::units::time::Span;
@@ -84,8 +84,8 @@ fn simulate_failures(
         Statistic::Quantile(level @ ..1.0) => observations_to_bound(level).max(MIN_CRASHES),
         _ => MIN_CRASHES,
     };
-    let watch = Watch::of(scenario);
-    let expected = watch.timeout + watch.wait + HEARTBEATS_TO_SPREAD * watch.gap;
+    let scale = scenario.time_scale();
+    let expected = scale.longest_timeout + HEARTBEATS_TO_SPREAD * scale.gap;
     let experiment = FailureExperiment { failure, count, expected, statistic: goal.statistic };
     let detection = simulate(experiment)?;
     if detection.undetected > 0.0 && detection.time.high.is_infinite() {

@@ -2,7 +2,6 @@
 //!
 //! Everything else that lasts stays: a slow clock or a monitor that pauses again and again delays real verdicts, too.
 
-use crate::analysis::theory::Watch;
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
 use crate::engine::protocol::Latency;
@@ -14,9 +13,8 @@ use crate::model::topologies::DetectionModel;
 /// The interval of a percentile needs two runs. That of a mean compares whole runs, so it needs more.
 const RUNS_FOR_QUANTILE: u64 = 2;
 const RUNS_FOR_MEAN: u64 = 8;
-/// The heartbeats before the first failure. A detector that learns needs a window of them.
-const WARMUP_HEARTBEATS: f64 = 10.0;
-const LEARNING_HEARTBEATS: f64 = 100.0;
+/// A run of an election has at least this many heartbeats, however short the timeout is.
+const MIN_HEARTBEATS: f64 = 10.0;
 /// The heartbeats between two rounds. The golden ratio in the fraction spreads the rounds evenly over all phases.
 const HEARTBEATS_BETWEEN_ROUNDS: f64 = 10.618;
 /// A fault that recurs must do so this often in the experiment, so that its share of the time is about right.
@@ -76,15 +74,11 @@ impl FailureExperiment {
         let failover =
             scenario.clients.map_or(0.0, |clients| self.expected + clients.delay_after_verdict().seconds());
         let length = (rounds.length * self.expected).max(failover);
-        let policy = scenario.verdict.policy;
-        let recovery =
-            policy.map_or(0.0, |policy| policy.probation.seconds() + f64::from(policy.successes) * interval);
+        let recovery = scenario.time_scale().recovery;
         let window = start_window(scenario, &lasting, length, runs * rounds_per_run);
         let busy = length + recovery + rounds.rest * self.expected + (window - interval);
         let every = ((busy / interval).ceil() + HEARTBEATS_BETWEEN_ROUNDS) * interval;
-        let learns = scenario.detector.kind.implementation().learns();
-        let warmup =
-            2.0 * self.expected + interval * if learns { LEARNING_HEARTBEATS } else { WARMUP_HEARTBEATS };
+        let warmup = 2.0 * self.expected + scenario.time_scale().warmup;
         let duration = warmup + every * rounds_per_run as f64 - interval;
 
         let [warmup, window, every, length, duration] =
@@ -103,7 +97,7 @@ impl FailureExperiment {
         match scenario.topology_model().detection {
             _ if properties.elects_leader => {
                 let heartbeats =
-                    f64::from(cluster.members) * Watch::of(scenario).heartbeats.max(WARMUP_HEARTBEATS);
+                    f64::from(cluster.members) * scenario.time_scale().heartbeats.max(MIN_HEARTBEATS);
                 let count = self.count * ((HEARTBEATS_FOR_ELECTIONS / heartbeats) as u64).max(1);
                 // Split votes delay a new leader.
                 Rounds { nodes: Target::leader(), count, length: 3.0, rest: 1.0 }
@@ -132,8 +126,11 @@ impl FailureExperiment {
 /// would have the same detection time, and hundreds of them would say no more than one.
 fn start_window(scenario: &Scenario, lasting: &[FaultConfig], length: f64, rounds: u64) -> f64 {
     let for_fault = |fault: &FaultConfig| {
-        let timing = fault.disturbance_timing()?;
-        let (period, lasts) = (timing.period()?.seconds(), timing.duration()?.quantile(0.5));
+        let lasts = match fault {
+            FaultConfig::Replay(log) => log.events.iter().map(|event| event.r#for.seconds()).sum(),
+            _ => fault.recurring_timing()?.duration()?.quantile(0.5),
+        };
+        let period = fault.period()?.seconds();
         (period < TOO_RARE * (length + lasts)).then_some(RECURRENCES * period / rounds as f64)
     };
     let periods = scenario.heartbeat_timing().interval.max(scenario.detector.check.period());

@@ -8,7 +8,6 @@
 use super::assessment::{Assessor, Candidate, Evaluator};
 use super::goals::{GoalKind, Goals};
 use super::settings::{Setting, Settings};
-use crate::analysis::theory::Watch;
 use crate::base::error::Error;
 use crate::model::scenario::Scenario;
 
@@ -192,7 +191,7 @@ impl<'a> Search<'a> {
                 return Ok(Some(best));
             }
             let (shortfall, heartbeats) =
-                (self.assessor.shortfall(&best)?.value, Watch::of(&best.scenario).heartbeats);
+                (self.assessor.shortfall(&best)?.value, best.scenario.time_scale().heartbeats);
             self.note(Nearest { setting: best, is_too_slow: false, distance: shortfall });
             if choice == Choice::Preferred && shortfall < lowest {
                 (lowest, self.nearest_interval) = (shortfall, Some(interval));
@@ -250,10 +249,10 @@ impl<'a> Search<'a> {
     fn timeouts(&self, interval: Option<f64>, choice: Choice) -> Vec<Setting> {
         let goals = [self.goals.detection.map(|goal| goal.limit), self.goals.survival];
         let longest_goal = goals.into_iter().flatten().max().unwrap_or_default().seconds();
-        let longest = (4.0 * longest_goal).max(32.0 * Watch::of(&self.settings.current).timeout).max(120.0);
+        let longest = (4.0 * longest_goal).max(32.0 * self.settings.current.time_scale().timeout).max(120.0);
         let is_useful = |setting: &Setting| {
-            let watch = Watch::of(&setting.scenario);
-            watch.timeout <= longest.max(8.0 * watch.gap)
+            let scale = setting.scenario.time_scale();
+            scale.timeout <= longest.max(8.0 * scale.gap)
         };
         let mut timeouts: Vec<Setting> =
             self.settings.with_interval(interval).take_while(is_useful).collect();
@@ -268,7 +267,7 @@ impl<'a> Search<'a> {
     /// The last setting that detects a crash within `limit`. Each simulation corrects the guess for the next one.
     fn longest_within(&mut self, timeouts: &[Setting], limit: f64) -> Result<Option<Setting>, Error> {
         const GUESSES: usize = 4;
-        let expected = |setting: &Setting| Watch::of(&setting.scenario).timeout;
+        let expected = |setting: &Setting| setting.scenario.time_scale().timeout;
         // A much longer timeout only seems fast enough if living nodes are marked down already.
         let plausible = timeouts.partition_point(|setting| expected(setting) <= 4.0 * limit);
         let (mut open, mut correction) = (0..plausible.max(1).min(timeouts.len()), 1.0);
@@ -295,8 +294,8 @@ impl<'a> Search<'a> {
 
     /// The first setting that meets all goals except that for the detection time. Rough results find where to begin.
     fn shortest_safe(&mut self, timeouts: &[Setting]) -> Result<Option<Setting>, Error> {
-        let timeout = |setting: &Setting| Watch::of(&setting.scenario).timeout;
-        let current = Watch::of(&self.settings.current).timeout;
+        let timeout = |setting: &Setting| setting.scenario.time_scale().timeout;
+        let current = self.settings.current.time_scale().timeout;
         // Without a goal for the detection time, there is no reason to shorten the timeout.
         let shortest = self.goals.detection.map_or(current, |goal| current.min(goal.limit.seconds() / 2.0));
         let first = timeouts.partition_point(|setting| timeout(setting) < shortest);

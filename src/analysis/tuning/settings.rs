@@ -1,6 +1,6 @@
 //! The values that a search tries: one key for the interval, and one for the timeout.
 
-use crate::analysis::theory::{Watch, is_overloaded};
+use crate::analysis::theory::is_overloaded;
 use crate::base::config::formula::{FormulaValue, PathLookup};
 use crate::base::config::{Assignment, Document, InputFiles, parse_path};
 use crate::base::error::{Error, printable};
@@ -46,14 +46,14 @@ impl Setting {
 
     /// What users of a system call its timeout: the parameter, if that is most of the silence until a verdict.
     pub(crate) fn timeout(&self) -> Span {
-        let silence = rounded_up(Span::from_seconds(Watch::of(&self.scenario).nominal_timeout));
+        let silence = rounded_up(Span::from_seconds(self.scenario.time_scale().timeout));
         let parameter = self.scenario.parameters.iter().find(|one| one.role == Some(ParameterRole::Timeout));
         let stated = parameter.and_then(|one| Some(Span::from_seconds(one.unit?.seconds() * one.value?)));
         stated.filter(|stated| stated.times(2) > silence).unwrap_or(silence)
     }
 
     pub(super) fn covers_enough_heartbeats(&self) -> bool {
-        Watch::of(&self.scenario).heartbeats > MIN_HEARTBEATS - 1e-6
+        self.scenario.time_scale().heartbeats > MIN_HEARTBEATS - 1e-6
     }
 
     /// What is known to be wrong with its interval and its timeout.
@@ -88,6 +88,9 @@ pub(crate) struct Axis {
 const MIN_HEARTBEATS: f64 = 3.0;
 /// Whole misses and a margin make up a timeout.
 const MISSES_AND_MARGIN: &str = "detector.margin";
+const INTERVAL: &str = "topology.interval";
+/// Durations are multiples of this many seconds.
+const FINEST_DURATION: f64 = 1e-4;
 const ELECTION_TIMEOUT: &str = "topology.election_timeout";
 
 impl Settings {
@@ -104,9 +107,7 @@ impl Settings {
             axis.current = parameter.value.map(|value| rounded(value * unit.unwrap_or(1.0)));
             Some(axis)
         };
-        let interval = Some(current.heartbeat_timing().interval.seconds());
-        let own_intervals =
-            Axis { current: interval, ..Axis::new("topology.interval", Some(1.0), 1e-4, false) };
+        let own_intervals = Axis::of_intervals(&current);
         let (intervals, timeouts) =
             match (of_parameter(ParameterRole::Interval), of_parameter(ParameterRole::Timeout)) {
                 (None, None) => (own_intervals, Axis::of_timeouts(&current)),
@@ -120,21 +121,23 @@ impl Settings {
         Ok(Settings { current, document, cluster, files, intervals, timeouts })
     }
 
+    /// If this key overrules a parameter of the system, it is varied in its place.
+    pub(crate) fn follow(&mut self, key: &str) {
+        let own_timeouts = Axis::of_timeouts(&self.current);
+        if key == INTERVAL {
+            self.intervals = Axis::of_intervals(&self.current);
+        } else if key == "detector" || own_timeouts.is_timeout(key) {
+            self.timeouts = own_timeouts;
+        }
+    }
+
     /// Does not vary the interval or the timeout, if this key sets it. Returns whether it does.
     pub(crate) fn keep(&mut self, key: &str) -> bool {
-        if [&*self.intervals.key, "topology.interval"].contains(&key) {
-            self.intervals.values.clear();
-            true
-        } else if [&*self.timeouts.key, "detector.timeout", "detector.misses"].contains(&key) {
-            self.timeouts.values.clear();
-            true
-        } else {
-            if key == "detector" {
-                // The parameters of a system belong to the detector that was replaced.
-                self.timeouts = Axis::of_timeouts(&self.current);
-            }
-            false
-        }
+        let axis = match key == self.intervals.key {
+            true => Some(&mut self.intervals),
+            false => Some(&mut self.timeouts).filter(|timeouts| timeouts.is_timeout(key)),
+        };
+        axis.map(|axis| axis.values.clear()).is_some()
     }
 
     /// Tries only these values: `KEY=1s..5s` or `KEY=2,3,5`. Any other key than the interval replaces the timeout.
@@ -147,7 +150,7 @@ impl Settings {
         let Assignment { key, value: values } = choice;
         let (key, range) = (key.trim(), values.split_once(".."));
         let words: Vec<&str> = range.map_or(values.split(',').collect(), |(low, high)| vec![low, high]);
-        let is_interval = [&*self.intervals.key, "topology.interval"].contains(&key);
+        let is_interval = [&*self.intervals.key, INTERVAL].contains(&key);
         let axis = if is_interval { &mut self.intervals } else { &mut self.timeouts };
         if axis.is_chosen {
             return Err(error(&format!(
@@ -159,7 +162,7 @@ impl Settings {
             *axis = match words[0].trim() {
                 word if word.parse::<u32>().is_ok() => Axis::new(key, None, 1.0, true),
                 word if word.parse::<f64>().is_ok() => Axis::new(key, None, 0.1, true),
-                _ => Axis::new(key, Some(1.0), 1e-4, !is_interval),
+                _ => Axis::new(key, Some(1.0), FINEST_DURATION, !is_interval),
             };
         }
         let number = |word: &&str| match (word.trim().parse::<f64>(), word.trim().parse::<Span>(), axis.unit)
@@ -318,8 +321,13 @@ impl Axis {
         Axis { key: key.to_owned(), unit, values, is_chosen: false, current: None }
     }
 
+    fn of_intervals(scenario: &Scenario) -> Axis {
+        let current = Some(scenario.heartbeat_timing().interval.seconds());
+        Axis { current, ..Axis::new(INTERVAL, Some(1.0), FINEST_DURATION, false) }
+    }
+
     fn of_timeouts(scenario: &Scenario) -> Axis {
-        let durations = |key| Axis::new(key, Some(1.0), 1e-4, true);
+        let durations = |key| Axis::new(key, Some(1.0), FINEST_DURATION, true);
         match (scenario.topology_model().detection, scenario.detector.kind.implementation().timeout_key()) {
             (DetectionModel::Probes { .. }, _) => Axis::new("topology.suspicion_mult", None, 1.0, true),
             (DetectionModel::ElectionTimeout { .. }, _) => durations(ELECTION_TIMEOUT),
@@ -327,6 +335,11 @@ impl Axis {
             (_, TimeoutKey::Duration(key)) => durations(key),
             (_, TimeoutKey::Number { key, step }) => Axis::new(key, None, step, true),
         }
+    }
+
+    /// Whether this key sets the same timeout.
+    fn is_timeout(&self, key: &str) -> bool {
+        [&*self.key, "detector.timeout", "detector.misses"].contains(&key)
     }
 
     /// Whether it has a few values that the user has named.

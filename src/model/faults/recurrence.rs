@@ -5,11 +5,11 @@ use std::ops::Range;
 use super::{FaultConfig, FaultTiming, plan_all};
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::Cluster;
-use crate::engine::protocol::{FaultEffect, FaultEvent, FaultTarget};
+use crate::engine::protocol::{FaultEffect, FaultEvent, FaultTarget, Latency};
 use crate::engine::rng::RandomStreams;
 use crate::model::latencies::LatencyDistribution;
 
-/// A fault that disturbs living nodes again and again.
+/// A fault that occurs again and again.
 pub(crate) struct Recurrence {
     pub effect: FaultEffect,
     /// The targets of each item are affected together, and independently of the others.
@@ -20,10 +20,34 @@ pub(crate) struct Recurrence {
 }
 
 impl FaultConfig {
-    /// `None` for crashes, for logs, and for faults that start only once.
+    /// The timing of a fault that occurs again and again. Failures at fixed times are only examples.
+    pub(crate) fn recurring_timing(&self) -> Option<&FaultTiming> {
+        let of_failure =
+            self.failure_timing().filter(|timing| timing.is_random() && timing.duration().is_some());
+        of_failure.or(self.disturbance_timing()).filter(|timing| timing.period().is_some())
+    }
+
+    /// The mean time after which it occurs again, also for a log.
+    pub(crate) fn period(&self) -> Option<Span> {
+        match self {
+            FaultConfig::Replay(log) => Some(log.period),
+            _ => self.recurring_timing()?.period(),
+        }
+    }
+
+    /// The same fault in the same phase, without the periods before its first start.
+    pub(crate) fn in_first_period(&self) -> FaultConfig {
+        let earlier = self.recurring_timing().and_then(|timing| self.with_timing(timing.in_first_period()));
+        earlier.unwrap_or_else(|| self.clone())
+    }
+
+    /// `None` for logs, and for faults that do not recur.
     pub(crate) fn recurrence(&self, cluster: Cluster, streams: RandomStreams) -> Option<Recurrence> {
-        let timing = self.disturbance_timing()?;
-        let period = timing.period()?;
+        let timing = self.recurring_timing()?;
+        // `mtbf` is the time between the end of one and the start of the next.
+        let length =
+            timing.duration().filter(|_| timing.is_random()).map_or(0.0, |lengths| lengths.quantile(0.5));
+        let period = timing.period()? + Span::from_seconds(length);
         let first = self.with_timing(timing.only_first_start())?;
         let mut starts = Vec::new();
         for (time, event) in plan_all(&[first], &cluster, Time::ZERO + timing.latest_start(), streams) {
@@ -50,6 +74,8 @@ impl FaultConfig {
     fn with_timing(&self, timing: FaultTiming) -> Option<FaultConfig> {
         let mut fault = self.clone();
         match &mut fault {
+            FaultConfig::Crash(crash) => crash.schedule.timing = timing,
+            FaultConfig::Hang(hang) => hang.schedule.timing = timing,
             FaultConfig::Pause(pause) => pause.schedule.timing = timing,
             FaultConfig::Slow(slow) => slow.schedule.timing = timing,
             FaultConfig::ClockDrift(drift) => drift.schedule.timing = timing,

@@ -244,6 +244,14 @@ impl FaultTiming {
         self.at.map_or(Span::ZERO, StartTime::latest)
     }
 
+    /// The same phase, without the whole periods before the first start.
+    pub(super) fn in_first_period(&self) -> FaultTiming {
+        let (Some(at), Some(every)) = (self.at, self.every) else { return self.clone() };
+        let skipped = every.times(at.earliest().nanos() / every.nanos());
+        let between = MinMax { min: at.earliest() - skipped, max: at.latest() - skipped };
+        FaultTiming { at: Some(StartTime::Between { between }), ..self.clone() }
+    }
+
     /// One start for each target, not later than [`FaultTiming::latest_start`].
     pub(super) fn only_first_start(&self) -> FaultTiming {
         FaultTiming { at: self.at, ..FaultTiming::ALWAYS }
