@@ -2,41 +2,74 @@
 //!
 //! Between rare faults nothing happens. So the faults are divided into `classes`, by kind, by role of the node and by
 //! length. The engine simulates some `trials` of each class, and the results are weighted by how often the class
-//! occurs. `survival` finds the lengths that are harmless, so that no time is spent on them. Nothing here knows a
-//! protocol. Times are in seconds, and rates per second.
+//! occurs. `survival` finds the lengths that are harmless, so that no time is spent on them.
+//!
+//! The `ordinary_time` between harmful faults can have false positives, too: lost packets and harmless faults can meet.
+//! They are counted if that is affordable, and found by `extrapolation` from runs with `bad_luck` otherwise.
+//!
+//! Nothing here knows a protocol. Times are in seconds, and rates per second.
 
+mod bad_luck;
 mod classes;
+mod cost;
 mod exposure;
-mod higher_loss;
+mod extrapolation;
 mod log_series;
+mod ordinary_time;
 mod survival;
 mod trials;
 
 use std::collections::BTreeMap;
 
-use crate::analysis::theory::{ChanceSilences, Disturbance};
 use crate::base::error::Error;
 use crate::base::statistics::{self, Bounds, WeightedSamples};
 use crate::base::units::numbers::sort_by_number;
+use crate::base::units::range::MinMax;
 use crate::engine::control::RunControl;
 use crate::model::faults::FaultConfig;
-use crate::model::metrics::{LongTermRate, Metric, RateCause};
+use crate::model::metrics::{LongTermRate, Metric, RateCause, RateSource};
 use crate::model::scenario::Scenario;
-use classes::FaultClass;
+use classes::{COINCIDING_FAULTS, FaultClass};
+pub(crate) use cost::SamplingCost;
 use exposure::Exposure;
+use extrapolation::{Aim, Extrapolated, extrapolate};
 use trials::{Spacing, Trials};
 
 const ONCE_A_YEAR: f64 = 1.0 / (365.0 * 86_400.0);
 /// Faults are not simulated if they could add less than this, even with a false positive for each node.
 const NEGLIGIBLE: f64 = 1e-6 * ONCE_A_YEAR;
+/// Answers show no lower rate than this.
+const ONCE_A_CENTURY: f64 = 0.01 * ONCE_A_YEAR;
+/// A part of a rate that is smaller than this share is well within the interval of the rest.
+const MINOR_SHARE: f64 = 0.03;
+/// A cause with more than this share of the rate is a main one.
+const MAIN_SHARE: f64 = 0.1;
+/// A count is precise to a third from this many false positives on. An extrapolation hardly is.
+const WORTH_COUNTING: f64 = 40.0;
+/// An extrapolation may take this share of the time that the classes took.
+const SHARE_OF_EXTRAPOLATION: f64 = 0.5;
+/// It may take this many times longer if it can be most of the rate.
+const EFFORT_IF_DECISIVE: f64 = 3.0;
+/// The runs of the first look at the ordinary time, and at a class of faults. A variance needs two.
+const FIRST_ORDINARY_RUNS: usize = 8;
+const FIRST_FAULT_RUNS: usize = 2;
+/// A run should take this share of the usual effort, so that there are enough runs for an interval.
+const SHARE_OF_RUN: f64 = 0.01;
+/// The length of the longest trial, and that of a stretch of ordinary time, in reaction times. The minimum lets every
+/// timeout expire. Beyond the maximum, a longer run saves no time.
+const LONGEST_TRIAL: MinMax = MinMax { min: 16.0, max: 1024.0 };
+const ORDINARY_LENGTH: MinMax = MinMax { min: 2.0, max: 4096.0 };
+/// Runs in which the cluster is out of service for more of the time are repeated, shorter by the factor below.
+const MAX_SHARE_LOST: f64 = 0.5;
+const SHORTER_RUNS: f64 = 4.0;
 const LOSSES_IN_A_ROW: &str = "lost or late heartbeats in a row";
 
 /// How much to simulate. The time is estimated from the scenario, so results do not depend on the machine.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Effort {
-    /// The seconds of CPU time that are spent for a precision of 10 %.
+    /// The seconds of CPU time that are spent for the usual precision.
     pub usual: f64,
-    /// Those that are spent for 15 %.
+    /// Those that are spent for the least precision.
     pub at_most: f64,
     /// A rate that should lie outside of the interval.
     pub limit: Option<f64>,
@@ -45,6 +78,12 @@ pub(crate) struct Effort {
 }
 
 impl Effort {
+    /// The frequencies of faults are known far less precisely than this, so more would only cost time.
+    const USUAL_PRECISION: f64 = 0.1;
+    const LEAST_PRECISION: f64 = 0.15;
+    /// If this share of the most effort has shown no false positive, the rest would show too few for a rate.
+    const SHARE_FOR_LIMIT: f64 = 0.25;
+
     /// For an answer.
     pub(crate) const FULL: Effort = Effort { usual: 0.5, at_most: 5.0, limit: None, proof: 0.5 };
     /// For a step of a search.
@@ -57,9 +96,14 @@ impl Effort {
             |share: f64| (rate.high - rate.value).max(rate.value - rate.low) <= share * rate.value;
         let is_decided = self.limit.is_none_or(|limit| !(rate.low..=rate.high).contains(&limit));
         if spent < self.usual {
-            is_decided && (is_within(0.1) || rate.high < 0.01 * ONCE_A_YEAR)
+            is_decided && (is_within(Effort::USUAL_PRECISION) || rate.high < ONCE_A_CENTURY)
         } else {
-            is_within(0.15) || rate.high < ONCE_A_YEAR || spent >= self.at_most
+            let is_only_limit =
+                rate.value == 0.0 && is_decided && spent >= Effort::SHARE_FOR_LIMIT * self.at_most;
+            is_within(Effort::LEAST_PRECISION)
+                || is_only_limit
+                || rate.high < ONCE_A_YEAR
+                || spent >= self.at_most
         }
     }
 }
@@ -108,52 +152,152 @@ impl<'a> FaultSampler<'a> {
         FaultSampler { scenario, effort, trials, exposures, survived: BTreeMap::new() }
     }
 
-    /// The rate in the whole cluster. Crashes and faults that occur only once are left out.
+    /// The rate in the whole cluster. Faults that occur only once are left out, and so are crashes at fixed times.
     pub(crate) fn rate(&mut self) -> Result<LongTermRate, Error> {
-        let mut ordinary = self.ordinary_time();
-        self.add_runs(&mut ordinary, 8, false)?;
+        let frequent = self.frequent_faults();
+        let ordinary = self.count_ordinary_time(&frequent, &[])?;
         let is_counted = ordinary.has_effect();
-        let mut classes = self.fault_classes(is_counted)?;
+        let mut classes = self.fault_classes(if is_counted { &frequent } else { &[] })?;
         let nodes = f64::from(self.scenario.cluster().nodes());
         let negligible = classes.extract_if(.., |class| nodes * class.rate < NEGLIGIBLE);
         let left_out: f64 = negligible.map(|class| nodes * class.rate).sum();
         for class in &mut classes {
-            self.add_runs(class, 2, is_counted)?;
+            self.add_runs(class, FIRST_FAULT_RUNS, is_counted)?;
         }
-        let ordinary_limit = statistics::weighted_sum(&[ordinary.samples()]).high;
-        classes.extend(is_counted.then_some(ordinary));
-        let simulated = self.refine(&mut classes, is_counted)?;
 
-        let mut parts: Vec<(String, f64)> =
-            classes.iter().map(|class| (class.name.clone(), class.samples().value())).collect();
-        let mut per_s = simulated;
-        per_s.high += left_out + classes.iter().map(FaultClass::uncertainty_of_log).fold(0.0, libm::hypot);
-        if self.trials.metric() == Metric::FalsePositives {
-            let limit = if is_counted { 0.0 } else { ordinary_limit };
-            let extrapolated = if is_counted { None } else { self.extrapolated_losses()? };
-            let [value, high] = extrapolated.map_or([0.0; 2], |rate| [rate.value, rate.high]);
-            let parts_with = |link: &ChanceSilences<'_>, at_least: f64| {
-                coincidences(self.scenario, link, &classes, link.rate().max(at_least).min(limit))
-            };
-            let link = ChanceSilences::expected(self.scenario);
-            let mut calculated = parts_with(&link, value);
-            let cautious = ChanceSilences::cautious(self.scenario).map(|link| parts_with(&link, high));
-            let expected_high = total(&extrapolated.map_or(calculated.clone(), |_| parts_with(&link, high)));
-            per_s.high += expected_high.max(cautious.as_deref().map_or(0.0, total));
-            // The simulation overrules the formula. If it has refuted it, only its own upper limit remains.
-            calculated.retain(|(name, rate)| name != LOSSES_IN_A_ROW || *rate < limit);
-            per_s.value += total(&calculated);
-            parts.extend(calculated);
+        let mut extrapolated = None;
+        if is_counted {
+            classes.push(self.with_harmless_faults(ordinary, &frequent, &classes)?);
+        } else if self.trials.metric() == Metric::FalsePositives {
+            let periodic = self.harmless_periodic_faults(&classes);
+            extrapolated = self.extrapolate_coincidences(&periodic, &classes)?;
+            if extrapolated.is_none() {
+                classes.push(self.count_ordinary_time(&periodic, &classes)?);
+            }
         }
-        let is_major = |class: &&FaultClass| class.samples().value() > 0.1 * per_s.value;
-        Ok(LongTermRate {
+        let mut rate = self.refine(&mut classes, is_counted)?;
+        rate.high += left_out + classes.iter().map(FaultClass::uncertainty_of_log).fold(0.0, libm::hypot);
+        Ok(self.long_term_rate(rate, &classes, extrapolated))
+    }
+
+    /// Adds the harmless classes to the ordinary time that was counted, unless they are too rare to change its rate.
+    fn with_harmless_faults(
+        &mut self,
+        ordinary: FaultClass,
+        frequent: &[usize],
+        classes: &[FaultClass],
+    ) -> Result<FaultClass, Error> {
+        let harmless: f64 =
+            self.ordinary_time(frequent, classes).harmless.iter().map(|faults| faults.rate).sum();
+        match harmless < MINOR_SHARE * ordinary.samples().value() {
+            true => Ok(ordinary),
+            false => self.count_ordinary_time(frequent, classes),
+        }
+    }
+
+    /// A first look at the ordinary time with the faults at the positions `frequent`, and the harmless classes of the others.
+    ///
+    /// A cluster that loses its nodes for good would seem the safer the longer it runs. So its runs are shortened.
+    fn count_ordinary_time(
+        &mut self,
+        frequent: &[usize],
+        classes: &[FaultClass],
+    ) -> Result<FaultClass, Error> {
+        let mut length = self.affordable_within(ORDINARY_LENGTH);
+        loop {
+            let mut ordinary = self.ordinary_class(frequent, classes, length);
+            self.add_runs(&mut ordinary, FIRST_ORDINARY_RUNS, false)?;
+            length /= SHORTER_RUNS;
+            let is_shortest = length < ORDINARY_LENGTH.min * self.trials.spacing.reaction;
+            if is_shortest || ordinary.share_lost() < MAX_SHARE_LOST {
+                return Ok(ordinary);
+            }
+        }
+    }
+
+    /// The false positives of the ordinary time; `None` if counting them says more.
+    fn extrapolate_coincidences(
+        &mut self,
+        frequent: &[usize],
+        classes: &[FaultClass],
+    ) -> Result<Option<Extrapolated>, Error> {
+        let by_faults: f64 = classes.iter().map(|class| class.samples().value()).sum();
+        let countable = WORTH_COUNTING / self.trials.affordable(self.effort.at_most);
+        let negligible = (MINOR_SHARE * by_faults).max(self.lowest_limit());
+        // In a large cluster, the fewest runs of the classes have taken longer than the usual effort.
+        let usual = self.effort.usual.max(SHARE_OF_EXTRAPOLATION * self.trials.spent());
+        let at_most = (EFFORT_IF_DECISIVE * usual).min(self.effort.at_most).max(usual);
+        let aim = Aim { negligible, decisive: by_faults, usual, at_most };
+        let time = self.ordinary_time(frequent, classes);
+        let extrapolated = extrapolate(self.scenario, &time, aim, self.trials.control())?;
+        self.trials.add_spent(extrapolated.as_ref().map_or(0.0, |rate| rate.cost));
+        Ok(extrapolated.filter(|rate| rate.per_s.high < negligible || rate.per_s.value < countable))
+    }
+
+    fn long_term_rate(
+        &self,
+        simulated: Bounds,
+        classes: &[FaultClass],
+        extrapolated: Option<Extrapolated>,
+    ) -> LongTermRate {
+        let mut parts: Vec<(&str, f64)> =
+            classes.iter().map(|class| (&*class.name, class.samples().value())).collect();
+        let mut per_s = simulated;
+        if let Some(Extrapolated { per_s: rate, with_faults, .. }) = extrapolated {
+            let value = if rate.value < NEGLIGIBLE { 0.0 } else { rate.value };
+            // The line may be too flat, so it adds nothing to the lower limit.
+            (per_s.value, per_s.high) = (per_s.value + value, per_s.high + rate.high);
+            parts.extend([
+                (COINCIDING_FAULTS, with_faults * value),
+                (LOSSES_IN_A_ROW, (1.0 - with_faults) * value),
+            ]);
+        }
+        per_s.high = per_s.high.max(self.lowest_limit());
+        let is_main = |class: &&FaultClass| class.samples().value() > MAIN_SHARE * per_s.value;
+        LongTermRate {
             per_s,
-            calculated_per_s: per_s.value - simulated.value,
-            causes: largest_causes(parts),
-            at_once: classes.iter().filter(is_major).map(FaultClass::largest_effect).fold(0.0, f64::max),
-            faults: self.trials.faults(),
+            extrapolated_per_s: per_s.value - simulated.value,
+            causes: largest_causes(&parts),
+            at_once: classes.iter().filter(is_main).map(FaultClass::largest_effect).fold(0.0, f64::max),
+            source: RateSource::Sampled {
+                faults: self.trials.faults(),
+                covers_runs: self.scenario.faults_without_rate().next().is_none(),
+                is_covered_by_runs: self.is_covered_by_runs(),
+            },
             members: self.scenario.cluster().members,
-        })
+        }
+    }
+
+    /// Whether the scenario's own runs are long enough for its timeouts, and for each fault that has fixed times. A log
+    /// is replayed as it was, but sampled as if its events could meet.
+    fn is_covered_by_runs(&self) -> bool {
+        let (scenario, spacing) = (self.scenario, self.trials.spacing);
+        let measured = (scenario.duration - scenario.warmup).seconds();
+        let is_covered = |fault: &FaultConfig| match fault.recurring_timing() {
+            Some(timing) => {
+                timing.is_random() || timing.period().is_some_and(|period| period.seconds() <= measured)
+            }
+            None => fault.period().is_none(),
+        };
+        measured >= spacing.warmup + LONGEST_TRIAL.min * spacing.reaction
+            && scenario.faults.iter().all(is_covered)
+    }
+
+    /// An upper limit below this rate would only seem to say more.
+    fn lowest_limit(&self) -> f64 {
+        self.effort.limit.map_or(ONCE_A_CENTURY, |limit| limit.min(ONCE_A_CENTURY)) / 2.0
+    }
+
+    /// The longest fault that is simulated.
+    fn longest_trial(&self) -> f64 {
+        self.affordable_within(LONGEST_TRIAL)
+    }
+
+    fn affordable_within(&self, reactions: MinMax) -> f64 {
+        let reaction = self.trials.spacing.reaction;
+        self.trials
+            .affordable(SHARE_OF_RUN * self.effort.usual)
+            .clamp(reactions.min * reaction, reactions.max * reaction)
     }
 
     /// The estimated CPU time so far, in seconds.
@@ -178,50 +322,18 @@ impl<'a> FaultSampler<'a> {
     }
 }
 
-/// What is too rare even for fault sampling: chance losses in a row, alone or next to a fault that is harmless by itself,
-/// and two such faults in a row. `losses_alone` is the rate of the first.
-fn coincidences(
-    scenario: &Scenario,
-    link: &ChanceSilences<'_>,
-    classes: &[FaultClass],
-    losses_alone: f64,
-) -> Vec<(String, f64)> {
-    let mut parts = vec![(LOSSES_IN_A_ROW.to_owned(), losses_alone)];
-    let is_harmless = |class: &&FaultClass| !class.has_effect() && !class.disturbances.is_empty();
-    let harmless: Vec<&FaultClass> = classes.iter().filter(is_harmless).collect();
-    for class in &harmless {
-        let rate = class.disturbances.iter().map(|disturbance| link.rate_around(disturbance)).sum();
-        parts.push((format!("lost heartbeats around {}", class.name), rate));
-        for next in harmless
-            .iter()
-            .filter(|next| next.fault != class.fault || can_meet_itself(&scenario.faults[class.fault]))
-        {
-            let [first, second] = [class, next].map(|class| Disturbance::few_of(&class.disturbances));
-            parts.push(("faults that follow each other".to_owned(), link.rate_of_pairs(&first, &second)));
-        }
-    }
-    parts
-}
-
-/// A fault at random times can return at once. A log is replayed at both ends of a link, each time from another point.
-fn can_meet_itself(fault: &FaultConfig) -> bool {
-    fault.disturbance_timing().is_none_or(|timing| timing.is_random())
-}
-
-fn total(parts: &[(String, f64)]) -> f64 {
-    parts.iter().map(|(_, rate)| rate.max(0.0)).sum()
-}
-
-/// The causes of at least 1 % of a rate, the largest first.
-fn largest_causes(parts: Vec<(String, f64)>) -> Vec<RateCause> {
-    let total = total(&parts);
+/// The causes that answers can name, the largest first.
+fn largest_causes(parts: &[(&str, f64)]) -> Vec<RateCause> {
+    /// Shares are shown in whole percent.
+    const SMALLEST_SHARE: f64 = 0.01;
+    let total: f64 = parts.iter().map(|(_, rate)| rate.max(0.0)).sum();
     let mut shares: BTreeMap<String, f64> = BTreeMap::new();
     for (name, rate) in parts {
-        *shares.entry(name).or_default() += rate / total;
+        *shares.entry((*name).to_owned()).or_default() += rate / total;
     }
     let mut causes: Vec<RateCause> =
         shares.into_iter().map(|(name, share)| RateCause { name, share }).collect();
-    causes.retain(|cause| cause.share >= 0.01);
+    causes.retain(|cause| cause.share >= SMALLEST_SHARE);
     sort_by_number(&mut causes, |cause| -cause.share);
     causes
 }

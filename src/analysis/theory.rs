@@ -2,7 +2,6 @@
 //! reason is given.
 
 mod capacity;
-mod chance_silences;
 mod claim;
 mod detection;
 mod heartbeat_gap;
@@ -15,16 +14,13 @@ mod swim;
 #[cfg(test)]
 mod tests;
 mod timeout;
-mod watch;
 mod wrong_opinions;
 
 pub(crate) use capacity::is_overloaded;
-pub(crate) use chance_silences::{ChanceSilences, Disturbance};
 pub use claim::PredictedValue;
 pub(crate) use claim::{ClaimTopic, Observable, TheoryClaim, ValueUnit};
 pub use prediction::Prediction;
 pub(crate) use prediction::timeout_range;
-pub(crate) use watch::Watch;
 pub use wrong_opinions::wrong_opinions_per_pair_day;
 
 use crate::engine::protocol::Latency;

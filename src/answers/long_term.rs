@@ -5,7 +5,7 @@ use crate::base::statistics::{Bounds, Estimate};
 use crate::base::units::numbers::{
     counted, format_number, how_often, how_often_at_most, round_to_two_digits,
 };
-use crate::model::metrics::{LongTermRate, Metric};
+use crate::model::metrics::{LongTermRate, Metric, RateSource};
 use crate::model::scenario::Scenario;
 
 /// Lower rates per day are not shown, because something that no conditions contain will go wrong first.
@@ -55,12 +55,16 @@ pub(super) fn at_once_sentence(rate: &LongTermRate) -> Option<String> {
     matters.then(|| format!("One fault can cause about {count} false positives at once."))
 }
 
-/// What a rate rests on, and what it leaves out. These sentences belong to the answer.
-pub(super) fn caveats(scenario: &Scenario, subject: &str) -> Vec<String> {
+/// What a rate rests on, and the faults at the positions that it leaves out. These sentences belong to the answer.
+pub(super) fn caveats(
+    scenario: &Scenario,
+    subject: &str,
+    left_out: impl Iterator<Item = usize>,
+) -> Vec<String> {
     let estimated = scenario.has_estimated_faults().then(|| ESTIMATED.to_owned());
-    let left_out =
+    let sentence =
         |position| format!("{subject} leaves out {}, which occurs only once.", scenario.fault_name(position));
-    estimated.into_iter().chain(scenario.one_off_faults().map(left_out)).collect()
+    estimated.into_iter().chain(left_out.map(sentence)).collect()
 }
 
 pub(super) const ESTIMATED: &str = "False positives rest on estimated fault frequencies.";
@@ -78,11 +82,17 @@ pub(super) fn rate_fact(rate: &LongTermRate) -> String {
     format!("{figure} in the cluster, from {}", source_text(rate))
 }
 
-/// `1200 sampled faults`, and the formula if it matters.
+/// `1200 sampled faults`, and the extrapolation if it matters.
 pub(super) fn source_text(rate: &LongTermRate) -> String {
-    let formula =
-        if rate.calculated_per_s > 0.1 * rate.per_s.value { " and a formula for chance losses" } else { "" };
-    format!("{}{formula}", counted(rate.faults as f64, "sampled fault"))
+    let RateSource::Sampled { faults, .. } = rate.source else {
+        return "these runs, which contradict fault sampling".to_owned();
+    };
+    let extrapolation = if rate.extrapolated_per_s > 0.1 * rate.per_s.value {
+        " and an extrapolation of chance losses"
+    } else {
+        ""
+    };
+    format!("{}{extrapolation}", counted(faults as f64, "sampled fault"))
 }
 
 /// An estimate for tables and charts. A sampled rate is shown as an upper limit if it is negligible, or hardly known.

@@ -65,7 +65,7 @@ impl RunReport<'_> {
         let (question, chart) = (self.question(), self.main_chart(timeline));
         let details = if with_details { self.details(timeline, chart.as_ref()) } else { Vec::new() };
         let mut overview = vec![Block::Facts(self.facts())];
-        overview.extend(self.long_term().and_then(at_once_sentence).map(Block::Paragraph));
+        overview.extend(self.long_term().as_ref().and_then(at_once_sentence).map(Block::Paragraph));
         overview.extend(conditions_notes(self.scenario));
         if !self.scenario.changed_parameters().is_empty() {
             overview.extend(before_and_after(self.scenario, self.rate_changes));
@@ -140,8 +140,8 @@ impl RunReport<'_> {
     }
 
     /// The false positives according to fault sampling.
-    fn long_term(&self) -> Option<&LongTermRate> {
-        self.records.first()?.long_term.as_deref()
+    fn long_term(&self) -> Option<LongTermRate> {
+        LongTermRate::of_runs(self.records)
     }
 
     /// The sum over all runs.

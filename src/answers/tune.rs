@@ -108,7 +108,7 @@ fn answer(tuning: &Tuning) -> String {
         sentences.push("The real system has no settings for these values.".to_owned());
     }
     if tuning.meets_goals() || missed.contains(&GoalKind::FalsePositives) {
-        sentences.extend(caveats(scenario, "This answer"));
+        sentences.extend(caveats(scenario, "This answer", scenario.one_off_faults()));
     }
     sentences.join(" ")
 }

@@ -26,7 +26,7 @@ pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEsti
     let scenario = input.read()?;
     let plan = Plan::of_scenarios(vec![scenario.clone()], false);
     let (cost, threads) = (plan.cost(0), session.threads_for(&plan, true));
-    let seconds = cost.seconds(scenario.replications, *threads.as_ref().unwrap_or(&1));
+    let seconds = plan.seconds(0, *threads.as_ref().unwrap_or(&1));
     let cluster = scenario.cluster();
     let mut lines = vec![
         ("scenario", scenario.name.clone()),
@@ -42,7 +42,10 @@ pub(crate) fn check(input: &ScenarioInput, session: &Session) -> Result<CostEsti
             "memory per pair",
             format!("{} for each of {} pairs", format_bytes(cost.pair_bytes), format_number(cost.pairs)),
         ),
-        ("estimated time", rough_duration(seconds)),
+        (
+            "estimated time",
+            rough_duration(seconds) + if scenario.has_rare_faults() { ", with fault sampling" } else { "" },
+        ),
     ];
     if scenario.topology_properties().follows_sample {
         lines.push(("followed nodes", "all that crash, and a sample of the others".to_owned()));
@@ -114,7 +117,7 @@ pub(super) fn cost_of_cells(plan: &Plan, possible: Result<usize, Error>) -> Cost
         line.extend(plan.labels(cell));
         line.push(runs.to_string());
         if plan.cells_in_group(group)[0] == cell {
-            let time = cost.seconds(runs, 1);
+            let time = plan.seconds(group, 1);
             (events, seconds) = (events + cost.events * f64::from(runs), seconds + time);
             memory = memory.max(cost.memory_bytes);
             line.extend([format_number(cost.events), rough_duration(time), format_bytes(cost.memory_bytes)]);

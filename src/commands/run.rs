@@ -13,7 +13,7 @@ use crate::answers::{
 use crate::base::config::Assignment;
 use crate::base::error::Error;
 use crate::engine::control::RunControl;
-use crate::model::metrics::RunRecord;
+use crate::model::metrics::{LongTermRate, RunRecord};
 use crate::model::scenario::{Scenario, cluster_size_setting};
 
 /// A run is only simulated again for its timeline if it has fewer events and needs less memory than this.
@@ -116,11 +116,8 @@ fn rate_changes(
         let rate = FaultSampler::new(scenario, Effort::ROUGH, &workspace.control).rate();
         workspace.check_interrupted().and(rate)
     };
-    if let Some(changed) = records[0].long_term.as_deref() {
-        return Ok(vec![RateChange {
-            conditions: own.name.clone(),
-            rates: [sample(&defaults)?, changed.clone()],
-        }]);
+    if let Some(changed) = LongTermRate::of_runs(records) {
+        return Ok(vec![RateChange { conditions: own.name.clone(), rates: [sample(&defaults)?, changed] }]);
     }
     // On a quiet network, every setting looks safe.
     let change_in = |name: &str| {

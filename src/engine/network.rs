@@ -142,12 +142,15 @@ impl<'a> Network<'a> {
         }
     }
 
+    /// The models of all links and channels.
+    pub(crate) fn link_models(&mut self) -> impl Iterator<Item = &mut LinkModel<'a>> {
+        let overrides = self.overrides.iter_mut().map(|other| &mut other.link);
+        overrides.chain(&mut self.channels).chain([&mut self.default_link])
+    }
+
     /// The same network without packet loss.
     pub(crate) fn without_loss(mut self) -> Network<'a> {
-        let overrides = self.overrides.iter_mut().map(|other| &mut other.link);
-        for link in overrides.chain(&mut self.channels).chain([&mut self.default_link]) {
-            (link.loss, link.bursts) = (0.0, None);
-        }
+        self.link_models().for_each(|link| (link.loss, link.bursts) = (0.0, None));
         self
     }
 

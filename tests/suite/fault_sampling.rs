@@ -127,10 +127,10 @@ fn at_least_nine_of_ten_intervals_contain_the_rate_of_long_runs() {
     assert!(table.iter().all(|(_, share, _)| *share >= 0.9));
 }
 
-/// These rates are too low for the time between faults that is simulated, so they come from the formula.
+/// These rates are too low for the first look at the time between faults. So they are extrapolated, or counted for longer.
 #[test]
 #[ignore = "long: run by .ci/nightly"]
-fn the_formula_for_chance_losses_is_neither_too_low_nor_too_cautious() {
+fn the_rate_of_chance_losses_is_neither_too_low_nor_too_cautious() {
     let (push, bursts) =
         ("topology={kind='centralized'}", "network.bursts={good_to_bad=0.001,bad_to_good=0.5}");
     for cluster in [
@@ -172,24 +172,62 @@ fn sample(scenarios: &[&Scenario], metric: Metric) -> Vec<Bounds> {
 fn sampled_rates_have_the_values_that_are_derived_by_hand() {
     let outage = |length| format!("kind = 'partition', isolate = 'each', for = {length}");
     let tail = outage("{ kind = 'exponential', mean = '400ms' }");
-    for (case, loss, fault, metric, expected) in [
+    for (case, fault, metric, expected) in [
         // The silence is 11 s: ten heartbeats are lost.
-        ("any metric that adds up", 0.0, outage("'10s'"), Metric::FalseDowntime, 11.0 - 3.5),
-        (
-            "three heartbeats fall into half of the outages",
-            0.0,
-            outage("'2500ms'"),
-            Metric::FalsePositives,
-            0.5,
-        ),
+        ("any metric that adds up", outage("'10s'"), Metric::FalseDowntime, 11.0 - 3.5),
+        ("three heartbeats fall into half of the outages", outage("'2500ms'"), Metric::FalsePositives, 0.5),
         // An outage of 2 + x seconds contains three heartbeats with a probability of x.
-        ("the far tail", 0.0, tail, Metric::FalsePositives, 0.4 * (libm::exp(-5.0) - libm::exp(-7.5))),
-        ("three losses in a row", 1e-4, outage("'1ms'"), Metric::FalsePositives, 8.64e6 * 1e-12),
-        // Nine of ten outages contain two heartbeats.
-        ("a loss before or after an outage", 1e-5, outage("'1900ms'"), Metric::FalsePositives, 0.9 * 2e-5),
+        ("the far tail", tail, Metric::FalsePositives, 0.4 * (libm::exp(-5.0) - libm::exp(-7.5))),
     ] {
-        let found = sample(&[&scenario(3.5, loss, &[&fault])], metric)[0];
+        let found = sample(&[&scenario(3.5, 0.0, &[&fault])], metric)[0];
         assert!((found.value / expected - 1.0).abs() < 0.1, "{case}: {found:?} instead of {expected}");
+    }
+}
+
+/// No plain run could count these. An extrapolation by many powers of ten is not precise, but its upper limit holds.
+#[test]
+fn extrapolated_rates_are_near_those_that_are_derived_by_hand() {
+    let network = |keys: &str| format!("topology.kind = 'centralized'\nnetwork = {{ {keys} }}");
+    let outages = "faults = [{ kind = 'partition', isolate = 'each', mtbf = '1d', for = '1900ms' }]";
+    for (case, keys, timeout, per_heartbeat, factor) in [
+        ("three losses in a row", network("loss = 1e-3"), 3.5, 1e-9, 2.0),
+        ("the same, a thousand times rarer", network("loss = 1e-4"), 3.5, 1e-12, 3.0),
+        ("seven losses in a row", network("loss = 0.05"), 7.5, 0.95 * libm::pow(0.05, 7.0), 5.0),
+        (
+            "a burst of twenty",
+            network("bursts = { good_to_bad = 0.001, bad_to_good = 0.5 }"),
+            20.5,
+            libm::exp2(-19.0) / 1e3,
+            10.0,
+        ),
+        // The difference of two latencies must exceed 18 times their mean.
+        (
+            "a late heartbeat",
+            network("latency = { kind = 'exponential', mean = '50ms' }"),
+            1.9,
+            libm::exp(-18.0) / 2.0,
+            3.0,
+        ),
+        // Nine of ten outages contain two heartbeats. Outages that meet each other add about a tenth.
+        (
+            "a loss next to an outage",
+            format!("{}\n{outages}", network("loss = 1e-4")),
+            3.5,
+            0.9 * 2e-4 / 86_400.0,
+            3.0,
+        ),
+    ] {
+        let text =
+            format!("cluster.nodes = 20\ndetector = {{ kind = 'timeout', timeout = '{timeout}s' }}\n{keys}");
+        let scenario =
+            Scenario::read(&Document::parse("test", &text).expect(&text), Path::new("")).expect(&text);
+        let rates = sample_together(&[&scenario], Metric::FalsePositives, &RunControl::default())
+            .expect("nothing stops it");
+        let found = rates[0].per_s.times(1.0 / (20.0 * per_heartbeat));
+        assert!(
+            found.high >= 1.0 && (1.0 / factor..factor).contains(&found.value),
+            "{case}: {found:?} times the true rate"
+        );
     }
 }
 

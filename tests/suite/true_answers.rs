@@ -110,7 +110,7 @@ fn the_rate_includes_a_fault_that_follows_itself() {
     );
 }
 
-/// The formula for chance losses knows only the longer of the two timeouts in each of these scenarios.
+/// A formula for chance losses knew only the longer of the two timeouts in each of these scenarios.
 #[test]
 fn the_rate_of_chance_losses_includes_every_timeout_of_a_leader() {
     for (keys, loss, days) in [
@@ -184,4 +184,145 @@ fn a_lease_changes_hands_once_even_if_messages_take_no_time() {
         faults = [{ kind = 'partition', isolate = 'leader', at = '20s', for = '10s' }]";
     let run = json(scenario, "run - --replications 1 --all-columns");
     assert_eq!(number(&run[0]["two_leaders_s"]), 0.0, "{run}");
+}
+
+/// The sampler takes failures at fixed times for examples. But this standby is deaf, so each takeover causes false positives.
+#[test]
+fn a_count_that_contradicts_the_sampled_rate_replaces_it() {
+    let scenario = |every: &str| {
+        format!(
+            "conditions = 'rack'\nduration = '10m'\nreplications = 20\ncluster.nodes = 10\n\
+             topology = {{ kind = 'centralized', monitors = 2, redundancy = 'standby' }}\n\
+             detector = {{ kind = 'timeout', timeout = '5s' }}\nnetwork.links = [{{ from = 'n0', to = 'm1', loss = 1.0 }}]\n\
+             faults = [{{ kind = 'crash', nodes = 'm0', at = '40s', {every} for = '30s' }}]"
+        )
+    };
+    let run = &json(&scenario("every = '2m',"), "run -")[0];
+    let counted = number(&run["false_positives"]) * 30.0 * 24.0 * 60.0 / 200.0;
+    assert!(
+        counted > 0.0 && (number(&run["false_positives_per_month"]) / counted - 1.0).abs() < 1e-6,
+        "{run}"
+    );
+    // A single crash has no rate.
+    let once = hbsim_with_input(&scenario(""), &["run", "-"]).stdout;
+    assert!(once.replace('\n', " ").contains("The rate leaves out the crash in faults.0"), "{once}");
+}
+
+#[test]
+fn an_answer_does_not_blame_the_cluster_for_how_its_runs_begin_and_end() {
+    let lease =
+        "topology = { kind = 'lease', interval = '1s' }\ndetector = { kind = 'timeout', timeout = '5s' }";
+    let pairs = "topology.kind = 'pairs'\ndetector = { kind = 'timeout', timeout = '3s' }";
+    let fencing = "clients.rate = '10/s'\nactions = { fail_over = {}, fence = {} }\n\
+        faults = [{ kind = 'partition', groups = ['n0', 'n1'], at = '1m', for = '10s' }]\ntopology.phase = 'aligned'";
+    for (scenario, expected) in [
+        (
+            format!(
+                "cluster.nodes = 5\nduration = '1m'\n{MONITOR}\nfaults = [{{ kind = 'crash', nodes = 'n0', at = '59s' }}]"
+            ),
+            "The runs end too soon after a crash to detect it.",
+        ),
+        (
+            format!(
+                "cluster.nodes = 5\nduration = '1m'\n{MONITOR}\nfaults = [{{ kind = 'crash', nodes = 'n0', at = '59s' }}]"
+            ),
+            "unknown: use a longer duration",
+        ),
+        (
+            format!(
+                "cluster.nodes = 3\nreplications = 1\n{lease}\nfaults = [{{ kind = 'crash', nodes = 'n2', at = '1m' }}]"
+            ),
+            "After the first election, the cluster always has a leader.",
+        ),
+        (format!("cluster.nodes = 1\n{pairs}"), "1 node has no partner"),
+        (
+            format!("cluster.nodes = 2\n{pairs}\n{fencing}"),
+            "The figures for clients assume standbys that are not among them.",
+        ),
+    ] {
+        let output = hbsim_with_input(&scenario, &["run", "-"]);
+        let text = output.stdout.replace('\n', " ");
+        assert!(text.contains(expected), "{text}{}", output.stderr);
+    }
+}
+
+#[test]
+fn a_key_that_other_settings_make_useless_gets_a_warning() {
+    let lease = "cluster.nodes = 3\ntopology.kind = 'lease'\ndetector = { kind = 'timeout', timeout = '5s' }";
+    for (keys, key) in [
+        ("network = { transport = 'tcp', on_disconnect = 'suspect' }", "`on_disconnect` has no effect"),
+        ("clients = { rate = '1/s', async_replication = true }", "`async_replication` has no effect"),
+        ("verdict.successes = 2", "`successes` have no effect"),
+    ] {
+        let output = hbsim_with_input(&format!("{lease}\n{keys}"), &["check", "-"]);
+        assert!(output.stderr.contains(key), "{}", output.stderr);
+    }
+}
+
+/// The monitor is isolated for 8 s. It would declare all nodes dead after 5 s, and is only replaced after 10 s.
+#[test]
+fn a_monitor_exits_even_if_it_could_be_replaced_later() {
+    let scenario = format!(
+        "cluster.nodes = 4\n{MONITOR}\nfaults = [{{ kind = 'partition', isolate = 'm0', at = '1m', for = '8s' }}]"
+    );
+    let false_positives = |options: &str| {
+        number(
+            &json(&scenario, &format!("run - --replications 1 --set topology.replaced_after=10s {options}"))
+                [0]["false_positives"],
+        )
+    };
+    assert_eq!([false_positives(""), false_positives("--set topology.exits_after=3s")], [4.0, 0.0]);
+}
+
+#[test]
+fn two_spellings_of_one_setting_get_the_same_advice() {
+    let [by_parameter, by_key] = ["phi_convict_threshold=12", "detector.threshold=12"].map(|setting| {
+        let result = json("", &format!("tune cassandra --nodes 3 --in {QUIET} --detect 15s --set {setting}"));
+        assert_eq!(result["excluded"]["misses"], serde_json::json!([]), "{setting}: {result}");
+        (result["answer"].clone(), number(&result["excluded"]["detection"]["value"]))
+    });
+    assert!(
+        by_parameter.0 == by_key.0 && (by_parameter.1 / by_key.1 - 1.0).abs() < 0.2,
+        "{by_parameter:?} {by_key:?}"
+    );
+}
+
+#[test]
+fn one_node_of_many_that_is_always_marked_down_is_a_cluster_that_does_not_work() {
+    let scenario =
+        format!("cluster.nodes = 100\n{MONITOR}\nnetwork.links = [{{ from = 'n7', to = 'm0', loss = 1.0 }}]");
+    let result = json(&scenario, &format!("tune - --in {QUIET}"));
+    assert!(
+        result["answer"].as_str().is_some_and(|text| text.starts_with("Your settings do not work")),
+        "{result}"
+    );
+}
+
+#[test]
+fn the_estimate_of_check_and_the_memory_limit_include_fault_sampling() {
+    let output = hbsim_with_input(
+        "",
+        &["check", "memberlist-lan", "--nodes", "1000", "--in", "zone", "--replications", "1"],
+    );
+    assert!(
+        output.stdout.contains("with fault sampling") && !output.stdout.contains("less than a second"),
+        "{}",
+        output.stdout
+    );
+    // One run lasts a second, but a trial must wait for the timeout.
+    let absurd = "duration = '1s'\ncluster.nodes = 3\ntopology.kind = 'centralized'\ndetector = { kind = 'timeout', timeout = '1h' }\n\
+        faults = [{ kind = 'pause', nodes = 'each', mtbf = '1ms', for = '1ms' }]";
+    let output = hbsim_with_input(absurd, &["run", "-", "--in", "zone", "--memory", "1GB"]);
+    assert!(output.code == Some(2) && output.stderr.contains("of memory"), "{}", output.stderr);
+}
+
+#[test]
+fn a_shard_that_its_budget_has_stopped_says_so() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let out = folder.path().join("parts");
+    let output = hbsim_with_input(
+        "",
+        &["sweep", "loss", "--shard", "1/2", "--out", &out.to_string_lossy(), "--budget", "1ns"],
+    );
+    assert!(output.code == Some(4) && output.stderr.contains("--resume"), "{}", output.stderr);
 }

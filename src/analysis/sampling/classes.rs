@@ -3,44 +3,79 @@
 use super::FaultSampler;
 use super::exposure::Exposure;
 use super::log_series::LogSeries;
+use super::ordinary_time::{HarmlessFaults, OrdinaryTime};
 use super::trials::{RunKey, Trial};
-use crate::analysis::theory::{Disturbance, Watch, is_overloaded};
+use crate::analysis::theory::is_overloaded;
 use crate::base::error::Error;
 use crate::base::statistics::{self, Bounds, WeightedSamples};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
 use crate::engine::protocol::Latency;
 use crate::engine::rng::{Random, RandomStreams};
-use crate::model::faults::replay::ReplayEvent;
 use crate::model::faults::{FaultConfig, Recurrence};
 use crate::model::latencies::LatencyDistribution;
-use crate::model::logs::ReplayKind;
+
+/// A fault is frequent if the cluster needs more than this share of the time to get over it.
+const FREQUENT_SHARE: f64 = 0.1;
+/// What sentences call harmless faults that cause a false positive together.
+pub(super) const COINCIDING_FAULTS: &str = "short faults that meet each other or lost heartbeats";
+/// The mean of a class is calculated from this many of its lengths.
+const LENGTHS_FOR_MEAN: u32 = 16;
+/// Lengths up to this share of the longest harmless one have their own class. They rarely matter, even in coincidences.
+const CLEARLY_HARMLESS: f64 = 0.7;
+/// Up to this many times the longest harmless length, the effect changes fast.
+const NEARLY_HARMLESS: f64 = 3.0;
+/// The last class begins where this share of the harmful faults is longer.
+const SHARE_IN_TAIL: f64 = 0.001;
 
 /// Similar faults, and what their trials have shown.
 pub(super) struct FaultClass {
     /// What sentences call its faults.
     pub name: String,
-    /// The position of its fault in the scenario.
-    pub fault: usize,
     /// How often one of them occurs in the cluster.
     pub rate: f64,
-    pub members: Members,
+    pub content: Content,
     pub key: RunKey,
     /// Whether its faults are shorter than one that was survived. Otherwise the next trial may always be harmful.
     pub is_survived: bool,
-    /// Its faults as one link experiences them.
-    pub disturbances: Vec<Disturbance>,
     pub results: Results,
 }
 
 /// What a class consists of.
+pub(super) enum Content {
+    /// Stretches of this length without harmful faults.
+    OrdinaryTime { time: OrdinaryTime, length: f64 },
+    /// Occurrences of the fault at this position in the scenario.
+    Faults { fault: usize, members: Members },
+}
+
+/// The faults of a class.
+#[derive(Clone)]
 pub(super) enum Members {
-    /// Periods of this length without rare faults. They begin at a random time within `start`.
-    OrdinaryTime { frequent: Vec<FaultConfig>, start: MinMax, length: f64 },
-    /// Faults with a length from a part of a distribution.
-    Faults { exposure: usize, lengths: LatencyDistribution, range: MinMax },
+    /// Those with a length from a part of a distribution. Longer ones than `longest` are cut short.
+    Drawn { exposure: Exposure, lengths: LatencyDistribution, range: MinMax, longest: f64 },
     /// Events of a log.
     Logged(LogSeries),
+}
+
+impl Members {
+    /// The number of their targets.
+    pub(super) fn targets(&self) -> usize {
+        match self {
+            Members::Drawn { exposure, .. } => exposure.count(),
+            Members::Logged(series) => series.nodes(),
+        }
+    }
+
+    /// The fault at this level between 0 and 1, at one of the targets.
+    pub(super) fn trial(&self, target: usize, level: f64) -> Trial {
+        match self {
+            Members::Drawn { exposure, lengths, range, longest } => {
+                exposure.trial(target, length_within(lengths, *range, level).min(*longest))
+            }
+            Members::Logged(series) => series.trial(target, level),
+        }
+    }
 }
 
 /// The runs of a class.
@@ -49,6 +84,8 @@ pub(super) struct Results {
     /// The mean effect of a trial in each run.
     means: Vec<f64>,
     trials: usize,
+    /// The sum of the shares of their time in which the cluster was out of service, if they are ordinary time.
+    shares_lost: f64,
     /// Their estimated CPU time.
     cost: f64,
 }
@@ -62,17 +99,26 @@ impl FaultClass {
         self.results.means.iter().any(|mean| *mean != 0.0)
     }
 
+    /// The share of the ordinary time in which the cluster was out of service.
+    pub(super) fn share_lost(&self) -> f64 {
+        self.results.shares_lost / self.runs() as f64
+    }
+
+    fn is_harmless(&self) -> bool {
+        self.is_survived && !self.has_effect()
+    }
+
     /// About the most that one of its faults adds.
     pub(super) fn largest_effect(&self) -> f64 {
-        match self.members {
-            Members::OrdinaryTime { .. } => 1.0,
-            _ => self.results.means.iter().copied().fold(1.0, f64::max),
+        match self.content {
+            Content::OrdinaryTime { .. } => 1.0,
+            Content::Faults { .. } => self.results.means.iter().copied().fold(1.0, f64::max),
         }
     }
 
     pub(super) fn samples(&self) -> WeightedSamples<'_> {
-        let is_harmless = self.is_survived && !self.has_effect();
-        let one_more = if is_harmless { 0.0 } else { self.largest_effect() / self.results.trials as f64 };
+        let one_more =
+            if self.is_harmless() { 0.0 } else { self.largest_effect() / self.results.trials as f64 };
         WeightedSamples { weight: self.rate, values: &self.results.means, one_more }
     }
 
@@ -83,63 +129,105 @@ impl FaultClass {
 
     /// How much higher its part of the rate can be, because a log shows only a few of its events.
     pub(super) fn uncertainty_of_log(&self) -> f64 {
-        let Members::Logged(series) = &self.members else { return 0.0 };
+        let Content::Faults { members: Members::Logged(series), .. } = &self.content else { return 0.0 };
         let count = Bounds::from(Some(statistics::count(&[series.count() as u64])));
         self.samples().value() * (count.high / count.value - 1.0)
     }
 }
 
 impl FaultSampler<'_> {
-    /// Whether a fault returns so soon that the cluster may not recover in between, or it is unknown when.
-    fn is_frequent(&self, fault: &FaultConfig) -> bool {
-        let Some(timing) = fault.disturbance_timing() else {
-            return !fault.is_failure() && !matches!(fault, FaultConfig::Replay(_));
+    /// Whether the fault at this position returns so soon that the cluster may not recover in between.
+    ///
+    /// A log of the conditions never is: its events are a sample of what can happen, and need not keep their order.
+    fn is_frequent(&self, position: usize) -> bool {
+        let fault = &self.scenario.faults[position];
+        let length = match fault.recurring_timing() {
+            Some(timing) => timing.duration().map_or(0.0, |lengths| lengths.quantile(1.0 - FREQUENT_SHARE)),
+            None if position < self.scenario.own_faults().len() => f64::INFINITY,
+            None => return false,
         };
-        let length = timing.duration().map_or(0.0, |lengths| lengths.quantile(0.9));
-        timing
-            .period()
-            .is_some_and(|period| period.seconds() < 10.0 * (length + self.trials.spacing.reaction))
+        let busy = length.min(self.longest_trial()) + self.trials.spacing.reaction;
+        fault.period().is_some_and(|period| FREQUENT_SHARE * period.seconds() < busy)
     }
 
-    /// The time between rare faults: with latency, packet loss and frequent faults.
-    pub(super) fn ordinary_time(&self) -> FaultClass {
-        let scenario = self.scenario;
-        let (mut names, mut frequent, mut start) = (Vec::new(), Vec::new(), Span::ZERO);
-        for (position, fault) in
-            scenario.faults.iter().enumerate().filter(|(_, fault)| self.is_frequent(fault))
-        {
-            names.push(scenario.fault_name(position));
-            frequent.push(fault.clone());
-            start = start.max(fault.disturbance_timing().map_or(Span::ZERO, |timing| timing.latest_start()));
+    /// The positions of the frequent faults.
+    pub(super) fn frequent_faults(&self) -> Vec<usize> {
+        (0..self.scenario.faults.len()).filter(|position| self.is_frequent(*position)).collect()
+    }
+
+    /// Those of the frequent faults that have fixed times, and only harmless classes.
+    pub(super) fn harmless_periodic_faults(&self, classes: &[FaultClass]) -> Vec<usize> {
+        let mut faults = self.frequent_faults();
+        faults.retain(|position| {
+            let is_its = |class: &&FaultClass| matches!(class.content, Content::Faults { fault, .. } if fault == *position);
+            self.has_fixed_times(*position) && classes.iter().filter(is_its).all(FaultClass::is_harmless)
+        });
+        faults
+    }
+
+    fn has_fixed_times(&self, position: usize) -> bool {
+        let is_own = position < self.scenario.own_faults().len();
+        self.scenario.faults[position].recurring_timing().map_or(is_own, |timing| !timing.is_random())
+    }
+
+    /// The time with the faults at these positions, and with the harmless classes of all others.
+    pub(super) fn ordinary_time(&self, frequent: &[usize], classes: &[FaultClass]) -> OrdinaryTime {
+        let harmless = |class: &FaultClass| match &class.content {
+            Content::Faults { fault, members } if class.is_harmless() && !frequent.contains(fault) => {
+                let rest = if self.has_fixed_times(*fault) { self.trials.spacing.reaction } else { 0.0 };
+                Some(HarmlessFaults { fault: *fault, rate: class.rate, members: members.clone(), rest })
+            }
+            _ => None,
+        };
+        OrdinaryTime {
+            frequent: frequent
+                .iter()
+                .map(|position| self.scenario.faults[*position].in_first_period())
+                .collect(),
+            harmless: classes.iter().filter_map(harmless).collect(),
         }
+    }
+
+    /// The same as a class, so that its false positives can be counted.
+    pub(super) fn ordinary_class(
+        &self,
+        frequent: &[usize],
+        classes: &[FaultClass],
+        length: f64,
+    ) -> FaultClass {
+        let time = self.ordinary_time(frequent, classes);
+        let mut names: Vec<String> =
+            frequent.iter().map(|position| self.scenario.fault_name(*position)).collect();
+        names.extend((!time.harmless.is_empty()).then(|| COINCIDING_FAULTS.to_owned()));
         names.push(
-            if is_overloaded(scenario) { "an overloaded monitor" } else { "lost or late heartbeats" }
+            if is_overloaded(self.scenario) { "an overloaded monitor" } else { "lost or late heartbeats" }
                 .to_owned(),
         );
-        let reaction = self.trials.spacing.reaction;
-        let length =
-            self.trials.affordable(self.effort.usual / 100.0).clamp(2.0 * reaction, 4096.0 * reaction);
         // Faults that return at fixed times must be in it as often as in the long term.
-        let periods = frequent.iter().filter_map(|fault| fault.disturbance_timing()?.period());
-        let period = periods.max().map_or(0.0, Span::seconds);
+        let period = time.period();
         let length = if period > 0.0 { (length / period).ceil() * period } else { length };
-        let start = MinMax { min: start.seconds(), max: start.seconds() + period };
+        let mut key = RunKey::COMMON.with(length.to_bits());
+        // Which faults are harmless depends on the timeout.
+        if !classes.is_empty() {
+            key = key.with(1);
+            key.is_common = false;
+        }
         FaultClass {
             name: names.join(" or "),
-            fault: usize::MAX,
             rate: 1.0 / length,
-            members: Members::OrdinaryTime { frequent, start, length },
-            key: RunKey::COMMON.with(length.to_bits()),
+            content: Content::OrdinaryTime { time, length },
+            key,
             is_survived: false,
-            disturbances: Vec::new(),
             results: Results::default(),
         }
     }
 
-    /// The classes of all faults that recur. If the ordinary time `is_counted`, it stands for the frequent ones.
-    pub(super) fn fault_classes(&mut self, is_counted: bool) -> Result<Vec<FaultClass>, Error> {
+    /// The classes of all faults that recur, except those at the positions `counted`.
+    pub(super) fn fault_classes(&mut self, counted: &[usize]) -> Result<Vec<FaultClass>, Error> {
         let (scenario, mut classes) = (self.scenario, Vec::new());
-        for (position, fault) in scenario.faults.iter().enumerate() {
+        for (position, fault) in
+            scenario.faults.iter().enumerate().filter(|(position, _)| !counted.contains(position))
+        {
             if let FaultConfig::Replay(log) = fault {
                 classes.extend(self.log_classes(position, log)?);
             }
@@ -147,9 +235,7 @@ impl FaultSampler<'_> {
             let Some(recurrence) = fault.recurrence(scenario.cluster(), streams) else { continue };
             for exposure in Exposure::by_role(&recurrence.effect, &recurrence.targets, scenario) {
                 let exposure = self.position_of(exposure);
-                if !(is_counted && self.is_frequent(fault)) {
-                    classes.extend(self.length_classes(position, &recurrence, exposure)?);
-                }
+                classes.extend(self.length_classes(position, &recurrence, exposure)?);
             }
         }
         Ok(classes)
@@ -172,49 +258,29 @@ impl FaultSampler<'_> {
         let lengths = &recurrence.lengths;
         let rate = self.exposures[exposure].count() as f64 / recurrence.period.seconds();
         let edges =
-            edges(lengths, survived, MinMax { min: Watch::of(self.scenario).gap / 4.0, max: longest });
+            edges(lengths, survived, MinMax { min: self.scenario.time_scale().gap / 4.0, max: longest });
         let class = |ends: &[f64]| {
             let range = MinMax { min: ends[0], max: ends[1] };
             let parts =
                 [fault as u64, exposure as u64, range.min.to_bits(), range.max.to_bits(), longest.to_bits()];
             let mut key = parts.into_iter().fold(RunKey::COMMON, RunKey::with);
             key.is_common = range.min > survived;
+            let exposure = self.exposures[exposure].clone();
+            let pieces =
+                if exposure.harms_repeatedly() { pieces_within(lengths, range, longest) } else { 1.0 };
             FaultClass {
                 name: self.scenario.fault_name(fault),
-                fault,
-                rate: rate * share_within(lengths, range),
-                members: Members::Faults { exposure, lengths: lengths.clone(), range },
+                rate: rate * share_within(lengths, range) * pieces,
+                content: Content::Faults {
+                    fault,
+                    members: Members::Drawn { exposure, lengths: lengths.clone(), range, longest },
+                },
                 key,
                 is_survived: range.max <= survived,
-                disturbances: self.disturbances(exposure, rate, lengths, range),
                 results: Results::default(),
             }
         };
         Ok(edges.windows(2).map(class).filter(|class| class.rate > 0.0).collect())
-    }
-
-    /// How one link experiences the faults in a range of lengths. `rate` is that of all lengths in the cluster.
-    fn disturbances(
-        &self,
-        position: usize,
-        rate: f64,
-        lengths: &LatencyDistribution,
-        range: MinMax,
-    ) -> Vec<Disturbance> {
-        const PARTS: u32 = 4;
-        let exposure = &self.exposures[position];
-        let silence = exposure.kind().filter(|_| self.survived[&position].is_finite());
-        let Some(kind) = silence.or(exposure.loss().map(|_| ReplayKind::Loss)) else { return Vec::new() };
-        let nodes = exposure.role.map_or(1, |role| self.scenario.cluster().range(role).len());
-        let longest = range.max.min(lengths.quantile(1.0 - 1e-9) + 1e-6).min(Span::LONGEST.seconds());
-        let edge = |part: u32| range.min + (longest - range.min) * f64::from(part) / f64::from(PARTS);
-        let part = |part: u32| {
-            let range = MinMax { min: edge(part), max: edge(part + 1) };
-            let length = Span::from_seconds(length_within(lengths, range, 0.75));
-            let event = ReplayEvent { loss: exposure.loss(), ..ReplayEvent::new(kind, length) };
-            Disturbance { rate: rate * share_within(lengths, range) / nodes as f64, events: vec![event] }
-        };
-        (0..PARTS).map(part).filter(|disturbance| disturbance.rate > 0.0).collect()
     }
 
     /// Simulates further runs of a class. The metric `has_background` if it grows without rare faults, too.
@@ -226,15 +292,22 @@ impl FaultSampler<'_> {
     ) -> Result<(), Error> {
         for _ in 0..runs {
             let (key, spent) = (class.key.with(class.runs() as u64), self.trials.spent());
-            let trials = self.draw(&class.members, self.trials.random(key));
-            class.results.means.push(match &class.members {
-                Members::OrdinaryTime { frequent, start, length } => {
-                    let start = start.min + self.trials.random(key).fraction() * (start.max - start.min);
-                    self.trials.ordinary(key, frequent, start, *length)?
+            let (mean, trials) = match &class.content {
+                Content::OrdinaryTime { time, length } => {
+                    let run = time.simulate(&mut self.trials, key, *length, None)?;
+                    class.results.shares_lost += run.share_lost;
+                    (run.value, 1)
                 }
-                _ => self.trials.mean_effect(key, &trials, has_background || class.is_survived)?,
-            });
-            class.results.trials += trials.len().max(1);
+                Content::Faults { members, .. } => {
+                    let trials = self.draw(members, self.trials.random(key));
+                    (
+                        self.trials.mean_effect(key, &trials, has_background || class.is_survived)?,
+                        trials.len(),
+                    )
+                }
+            };
+            class.results.means.push(mean);
+            class.results.trials += trials;
             class.results.cost += self.trials.spent() - spent;
         }
         Ok(())
@@ -242,24 +315,11 @@ impl FaultSampler<'_> {
 
     /// The trials of one run. They have different targets, and are spread evenly over the class.
     fn draw(&self, members: &Members, mut random: Random) -> Vec<Trial> {
-        let mut spread = |targets: usize, trial: &dyn Fn(usize, f64) -> Trial| {
-            let (count, first) = (self.trials.per_run(targets), random.below(targets as u32) as usize);
-            (0..count)
-                .map(|number| trial(first + number, (number as f64 + random.fraction()) / count as f64))
-                .collect()
-        };
-        match members {
-            Members::OrdinaryTime { .. } => Vec::new(),
-            Members::Faults { exposure, lengths, range } => {
-                let exposure = &self.exposures[*exposure];
-                spread(exposure.count(), &|target, level| {
-                    exposure.trial(target, length_within(lengths, *range, level).min(self.longest_trial()))
-                })
-            }
-            Members::Logged(series) => spread(series.nodes(), &|node, level| {
-                series.trial(node, level, self.scenario.cluster(), self.longest_trial())
-            }),
-        }
+        let (count, first) =
+            (self.trials.per_run(members.targets()), random.below(members.targets() as u32) as usize);
+        (0..count)
+            .map(|number| members.trial(first + number, (number as f64 + random.fraction()) / count as f64))
+            .collect()
     }
 }
 
@@ -267,12 +327,16 @@ impl FaultSampler<'_> {
 /// The last class has the whole tail.
 fn edges(lengths: &LatencyDistribution, survived: f64, simulated: MinMax) -> Vec<f64> {
     let first = survived.clamp(simulated.min, simulated.max);
-    let mut edges = vec![0.0, 0.7 * first.min(survived), first.min(survived)];
+    let mut edges = vec![0.0, CLEARLY_HARMLESS * first.min(survived), first.min(survived)];
     let mut exponent = (2.0 * libm::log2(first)).floor() / 2.0;
     loop {
-        exponent = if libm::exp2(exponent) < 3.0 * first { exponent + 0.5 } else { exponent.floor() + 2.0 };
+        exponent = if libm::exp2(exponent) < NEARLY_HARMLESS * first {
+            exponent + 0.5
+        } else {
+            exponent.floor() + 2.0
+        };
         let edge = libm::exp2(exponent);
-        if edge > simulated.max || lengths.tail(edge) <= 0.001 * lengths.tail(first) {
+        if edge > simulated.max || lengths.tail(edge) <= SHARE_IN_TAIL * lengths.tail(first) {
             edges.push(f64::INFINITY);
             return edges;
         }
@@ -282,6 +346,16 @@ fn edges(lengths: &LatencyDistribution, survived: f64, simulated: MinMax) -> Vec
 
 fn share_within(lengths: &LatencyDistribution, range: MinMax) -> f64 {
     lengths.tail(range.min) - if range.max.is_finite() { lengths.tail(range.max) } else { 0.0 }
+}
+
+/// How many faults of at most the length `longest` last as long as one within a range, on average. One that never ends
+/// counts as one, because somebody repairs it.
+fn pieces_within(lengths: &LatencyDistribution, range: MinMax, longest: f64) -> f64 {
+    let levels = (0..LENGTHS_FOR_MEAN).map(|part| (f64::from(part) + 0.5) / f64::from(LENGTHS_FOR_MEAN));
+    let drawn = levels.map(|level| length_within(lengths, range, level));
+    let (whole, cut) =
+        drawn.fold((0.0, 0.0), |(whole, cut), length| (whole + length, cut + length.min(longest)));
+    if whole > cut && lengths.quantile(0.0) < Span::LONGEST.seconds() { whole / cut } else { 1.0 }
 }
 
 /// The quantile at this level of the lengths within a range.

@@ -1,5 +1,7 @@
 //! What a fault does, and to nodes of which role.
 
+use std::rc::Rc;
+
 use super::trials::{Trial, TrialEvent};
 use crate::engine::protocol::cluster::{NodeId, NodeRole};
 use crate::engine::protocol::{FaultEffect, FaultTarget};
@@ -11,7 +13,7 @@ use crate::model::scenario::Scenario;
 pub(super) struct Exposure {
     effect: FaultEffect,
     /// The targets of each item are affected together.
-    targets: Vec<Vec<FaultTarget>>,
+    targets: Rc<[Vec<FaultTarget>]>,
     /// `None` for groups of nodes, and for links.
     pub role: Option<NodeRole>,
 }
@@ -40,11 +42,12 @@ impl Exposure {
         let mut exposures = Vec::new();
         for role in NodeRole::ALL.map(Some).into_iter().chain([None]) {
             let exposure = |targets| Exposure { effect: effect.clone(), targets, role };
-            let of_role: Vec<_> =
+            let of_role: Rc<[_]> =
                 targets.iter().filter(|targets| role_of(targets) == role).cloned().collect();
             if of_role.len() == cluster.members as usize && scenario.topology_properties().elects_leader {
                 let followers = (0..cluster.members - 1).map(|number| vec![FaultTarget::Follower(number)]);
-                exposures.extend([exposure(vec![vec![FaultTarget::Leader]]), exposure(followers.collect())]);
+                exposures
+                    .extend([exposure(Rc::new([vec![FaultTarget::Leader]])), exposure(followers.collect())]);
             } else {
                 exposures.push(exposure(of_role));
             }
@@ -77,11 +80,11 @@ impl Exposure {
         }
     }
 
-    /// The packet loss that it adds.
-    pub(super) fn loss(&self) -> Option<f64> {
+    /// Whether each second of it is another chance for a false positive. A silent node is only declared dead once.
+    pub(super) fn harms_repeatedly(&self) -> bool {
         match &self.effect {
-            FaultEffect::Degradation(degradation) => Some(degradation.loss),
-            _ => None,
+            FaultEffect::Degradation(degradation) => degradation.loss < 1.0,
+            effect => matches!(effect, FaultEffect::SlowProcessing(_) | FaultEffect::ClockDrift { .. }),
         }
     }
 

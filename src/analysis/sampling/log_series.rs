@@ -1,11 +1,11 @@
 //! The classes of a log. Events that follow each other closely stay together, because a flapping link is worse than chance.
 
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
 use super::FaultSampler;
-use super::classes::{FaultClass, Members, Results};
+use super::classes::{Content, FaultClass, Members, Results};
 use super::trials::{RunKey, Trial, TrialEvent};
-use crate::analysis::theory::{Disturbance, Watch};
 use crate::base::error::Error;
 use crate::base::units::numbers::sort_by_number;
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
@@ -14,10 +14,14 @@ use crate::model::faults::replay::{Replay, ReplayEvent};
 use crate::model::logs::ReplayKind;
 
 /// Series of events whose worst ones are similar, and the nodes that experience them.
+#[derive(Clone)]
 pub(super) struct LogSeries {
     /// Each starts at time zero.
-    series: Vec<Vec<ReplayEvent>>,
-    nodes: Vec<NodeId>,
+    series: Rc<[Vec<ReplayEvent>]>,
+    nodes: Rc<[NodeId]>,
+    cluster: Cluster,
+    /// No silence lasts longer.
+    longest: f64,
 }
 
 impl LogSeries {
@@ -29,13 +33,13 @@ impl LogSeries {
         self.nodes.len()
     }
 
-    /// The series at this level between 0 and 1, on one of the nodes. No event lasts longer than `longest`.
-    pub(super) fn trial(&self, node: usize, level: f64, cluster: Cluster, longest: f64) -> Trial {
+    /// The series at this level between 0 and 1, on one of the nodes.
+    pub(super) fn trial(&self, node: usize, level: f64) -> Trial {
         let event = |event: &ReplayEvent| {
-            let (target, effect) = event.effect_on(self.nodes[node % self.nodes()], cluster);
+            let (target, effect) = event.effect_on(self.nodes[node % self.nodes()], self.cluster);
             // Each second of packet loss or latency is another chance for a false positive.
             let is_silence = matches!(event.kind, ReplayKind::Pause | ReplayKind::Outage);
-            let length = event.r#for.seconds().min(if is_silence { longest } else { f64::INFINITY });
+            let length = event.r#for.seconds().min(if is_silence { self.longest } else { f64::INFINITY });
             TrialEvent { start: event.at.seconds(), length, target, effect }
         };
         self.series[((level * self.count() as f64) as usize).min(self.count() - 1)]
@@ -48,7 +52,7 @@ impl LogSeries {
 impl FaultSampler<'_> {
     pub(super) fn log_classes(&mut self, fault: usize, log: &Replay) -> Result<Vec<FaultClass>, Error> {
         let cluster = self.scenario.cluster();
-        let nodes = log.nodes(cluster, RandomStreams::new(self.scenario.seed, 0));
+        let nodes: Rc<[_]> = log.nodes(cluster, RandomStreams::new(self.scenario.seed, 0)).into();
         let only_members = nodes.iter().all(|node| cluster.is_member(*node));
         let roles: fn(NodeRole) -> bool =
             if only_members { |role| role == NodeRole::Member } else { |_| true };
@@ -66,16 +70,12 @@ impl FaultSampler<'_> {
             worst.expect("a series has events").clone()
         };
         let mut similar: BTreeMap<_, Vec<Vec<ReplayEvent>>> = BTreeMap::new();
-        for series in series_of(log, Watch::of(self.scenario).timeout, 8.0 * self.trials.spacing.reaction) {
+        for series in series_of(log, self.scenario.time_scale().timeout, 8.0 * self.trials.spacing.reaction) {
             let event = worst(&series);
             let size = libm::log2(event.length()).ceil() as i32;
             similar.entry((event.kind.word(), size, severity(&event) <= 1.0)).or_default().push(series);
         }
         let rate = nodes.len() as f64 / log.period.seconds();
-        let disturbance = |series: &Vec<ReplayEvent>| Disturbance {
-            rate: rate / f64::from(cluster.members),
-            events: series.iter().filter(|event| severity(event) > 0.0).cloned().collect(),
-        };
         let mut classes = Vec::new();
         for ((.., is_survived), mut series) in similar {
             sort_by_number(&mut series, |series| -worst(series).length());
@@ -84,31 +84,23 @@ impl FaultSampler<'_> {
             key.is_common = false;
             classes.push(FaultClass {
                 name: if series.len() == 1 { example } else { format!("events such as {example}") },
-                fault,
                 rate: rate * series.len() as f64,
                 key,
                 is_survived,
-                disturbances: with_similar_merged(series.iter().map(disturbance).collect()),
-                members: Members::Logged(LogSeries { series, nodes: nodes.clone() }),
+                content: Content::Faults {
+                    fault,
+                    members: Members::Logged(LogSeries {
+                        series: series.into(),
+                        nodes: nodes.clone(),
+                        cluster,
+                        longest: self.longest_trial(),
+                    }),
+                },
                 results: Results::default(),
             });
         }
         Ok(classes)
     }
-}
-
-/// Lets a single pause or outage stand for those that follow it and are hardly shorter.
-fn with_similar_merged(mut disturbances: Vec<Disturbance>) -> Vec<Disturbance> {
-    disturbances.dedup_by(|next, kept| {
-        let ([shorter], [longer]) = (&next.events[..], &kept.events[..]) else { return false };
-        let is_similar = matches!(longer.kind, ReplayKind::Pause | ReplayKind::Outage)
-            && shorter.length() > 0.98 * longer.length();
-        if is_similar {
-            kept.rate += next.rate;
-        }
-        is_similar
-    });
-    disturbances
 }
 
 /// Divides a log where it is quiet for longer than `timeout`. Parts above `longest` are divided at their longest quiet time.

@@ -3,7 +3,6 @@
 use super::FaultSampler;
 use super::exposure::Exposure;
 use super::trials::RunKey;
-use crate::analysis::theory::Watch;
 use crate::base::error::Error;
 use crate::base::units::numbers::round_to_two_digits;
 use crate::engine::protocol::cluster::NodeRole;
@@ -73,8 +72,8 @@ impl FaultSampler<'_> {
     /// The longest harmless length of an exposure; infinite if none was harmful.
     pub(super) fn survived(&mut self, exposure: usize) -> Result<f64, Error> {
         if self.effort.proof == 0.0 {
-            let watch = Watch::of(self.scenario);
-            self.survived.insert(exposure, (watch.timeout - watch.gap).max(0.0));
+            let scale = self.scenario.time_scale();
+            self.survived.insert(exposure, (scale.timeout - scale.gap).max(0.0));
         } else if !self.survived.contains_key(&exposure) {
             let length = match self.first_harmful_step(exposure)? {
                 Some(step) => self.harmless_below(exposure, step)?,
@@ -83,12 +82,6 @@ impl FaultSampler<'_> {
             self.survived.insert(exposure, length);
         }
         Ok(self.survived[&exposure])
-    }
-
-    /// The longest fault that is simulated. Longer ones count as this long.
-    pub(super) fn longest_trial(&self) -> f64 {
-        let reaction = self.trials.spacing.reaction;
-        self.trials.affordable(self.effort.usual / 100.0).clamp(16.0 * reaction, 1024.0 * reaction)
     }
 
     /// How many trials must show that a length is harmless.
@@ -100,10 +93,10 @@ impl FaultSampler<'_> {
     /// Tries longer and longer faults. A bisection would not do: a monitor that is replaced in a long pause may do harm
     /// only after a shorter one.
     fn first_harmful_step(&mut self, exposure: usize) -> Result<Option<i32>, Error> {
-        let (watch, reaction) = (Watch::of(self.scenario), self.trials.spacing.reaction);
+        let (scale, reaction) = (self.scenario.time_scale(), self.trials.spacing.reaction);
         let is_member = self.exposures[exposure].role == Some(NodeRole::Member);
         let stride = if is_member { 4 } else { 1 };
-        let mut step = step_below(0.7 * (watch.timeout - watch.gap).max(watch.gap / 8.0));
+        let mut step = step_below(0.7 * (scale.timeout - scale.gap).max(scale.gap / 8.0));
         step -= step.rem_euclid(stride);
         while length_at(step) <= 16.0 * reaction {
             if self.is_harmful(exposure, length_at(step), 1)? {
@@ -130,9 +123,9 @@ impl FaultSampler<'_> {
     /// Just above the longest harmless length, the share of harmful phases grows in proportion to the excess. If both the
     /// heartbeat and a periodic check must be in the wrong phase, it grows with its square at first.
     fn margin(&self, trials: usize) -> f64 {
-        let (gap, check) = (Watch::of(self.scenario).gap, self.scenario.detector.check.period().seconds());
+        let (scale, check) = (self.scenario.time_scale(), self.scenario.detector.check.period().seconds());
         let unseen_share = EXPECTED_HITS / trials as f64;
-        (unseen_share * gap.max(check)).max((2.0 * unseen_share * gap * check).sqrt())
+        (unseen_share * scale.cycle).max((2.0 * unseen_share * scale.gap * check).sqrt())
     }
 
     /// Whether one of at least this many trials causes a false positive.
@@ -149,7 +142,7 @@ impl FaultSampler<'_> {
         }
         let mut key = RunKey::COMMON.with(position as u64).with(length.to_bits());
         (key.is_common, key.is_lossless) = (trials == 1, true);
-        let cycle = Watch::of(self.scenario).gap.max(self.scenario.detector.check.period().seconds());
+        let cycle = self.scenario.time_scale().cycle;
         for run in 0..runs {
             let key = key.with(run as u64);
             let first = self.trials.random(key).below(exposure.count() as u32) as usize;

@@ -2,14 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use super::bad_luck::BadLuck;
 use crate::analysis::cost::RunCost;
 use crate::analysis::single_run::{run_planned, with_monitor_lease};
-use crate::analysis::theory::Watch;
 use crate::base::error::Error;
 use crate::base::units::time::{Span, Time};
 use crate::engine::control::RunControl;
-use crate::engine::network::Transport;
-use crate::engine::outcome::run_outcome::WrongOpinion;
+use crate::engine::outcome::run_outcome::{Cause, WrongOpinion};
 use crate::engine::protocol::{FaultEffect, FaultEvent, FaultTarget};
 use crate::engine::rng::{Random, RandomPurpose, RandomStreams, mix};
 use crate::engine::simulation::RunSetup;
@@ -21,10 +20,24 @@ use crate::model::scenario::Scenario;
 const TRIALS_PER_RUN: usize = 4;
 /// TCP tries again after at most this time.
 const LONGEST_BACKOFF: f64 = 120.0;
-/// Trials do not wait longer for a restart. A node that is fenced may never return.
+/// Trials do not wait for a restart that takes longer. A node that is fenced may never return.
 const LONGEST_RESTART: f64 = 600.0;
+/// Beyond its timeout, a cluster needs about this many heartbeats: the last one, a vote, a report, and one that corrects it.
+const HEARTBEATS_TO_REACT: f64 = 4.0;
+/// Split votes rarely delay a leader for more rounds.
+const ROUNDS_OF_FIRST_ELECTION: f64 = 3.0;
+/// If a fault leaves traces, a run disturbs only one of this many nodes.
+const NODES_PER_TRIAL: usize = 8;
 /// The CPU time that it takes to start a node.
 const START_COST: f64 = 1e-6;
+/// The rest of the start of a run takes as long as this many nodes.
+const NODES_TO_START_RUN: u32 = 20;
+/// The CPU time that it takes to begin and to end a fault.
+const FAULT_COST: f64 = 2e-6;
+/// The CPU time of a message beyond the usual ones. Above all these are suspicions that SWIM spreads.
+const EXTRA_MESSAGE_COST: f64 = 1e-6;
+/// Events take this many times longer with bad luck: latencies take longer to draw, and nodes are suspected.
+const SLOWDOWN_BY_BAD_LUCK: f64 = 2.0;
 
 /// One fault, or events of a log that belong together.
 pub(super) type Trial = Vec<TrialEvent>;
@@ -38,27 +51,42 @@ pub(super) struct TrialEvent {
     pub effect: FaultEffect,
 }
 
+impl TrialEvent {
+    /// What remains after time zero if its trial begins at this time, which can be negative.
+    pub(super) fn delayed_by(self, time: f64) -> Option<TrialEvent> {
+        let (start, end) = ((time + self.start).max(0.0), time + self.start + self.length);
+        (end > start).then_some(TrialEvent { start, length: end - start, ..self })
+    }
+}
+
+/// The time from the start of a trial to the end of its last event.
+pub(super) fn length_of(trial: &Trial) -> f64 {
+    trial.iter().map(|event| event.start + event.length).fold(0.0, f64::max)
+}
+
 /// How far apart trials must be. The times are rounded up, so that similar timeouts have the same.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) struct Spacing {
-    warmup: f64,
+    pub warmup: f64,
     /// The time in which a cluster reacts to a fault, or recovers from it.
     pub reaction: f64,
-    /// Whether the detector remembers earlier faults.
-    learns: bool,
+    /// Whether a fault leaves traces: a detector has learned from it, or a node is gone.
+    remembers: bool,
 }
 
 impl Spacing {
     pub(super) fn of(scenario: &Scenario) -> Spacing {
-        let watch = Watch::of(scenario);
+        let scale = scenario.time_scale();
         let restart = scenario.restart_policy().map_or(Span::ZERO, |restart| restart.after + restart.takes);
-        let recovery = watch.recovery + restart.seconds().min(LONGEST_RESTART);
-        let reaction = watch.longest_timeout + recovery + 4.0 * watch.gap;
+        let stays_away = restart.seconds() > LONGEST_RESTART;
+        let recovery = scale.recovery + if stays_away { 0.0 } else { restart.seconds() };
+        let reaction = scale.longest_timeout + recovery + HEARTBEATS_TO_REACT * scale.gap;
+        // The next power of the square root of 2.
         let reaction = libm::exp2((2.0 * libm::log2(reaction)).ceil() / 2.0);
-        let learns = scenario.detector.kind.implementation().learns();
-        let first_election = if scenario.topology_properties().elects_leader { 3.0 * reaction } else { 0.0 };
-        let heartbeats = if learns { 100.0 } else { 10.0 };
-        Spacing { warmup: first_election + heartbeats * watch.gap, reaction, learns }
+        let elections =
+            if scenario.topology_properties().elects_leader { ROUNDS_OF_FIRST_ELECTION } else { 0.0 };
+        let remembers = stays_away || scenario.detector.kind.implementation().learns();
+        Spacing { warmup: elections * reaction + scale.warmup, reaction, remembers }
     }
 }
 
@@ -83,9 +111,15 @@ impl RunKey {
 
 /// What happened in a run.
 #[derive(Clone, Copy)]
-struct Observation {
+pub(super) struct Observation {
     /// The value of the metric.
-    value: f64,
+    pub value: f64,
+    /// The share of the time in which the cluster was out of service.
+    pub share_lost: f64,
+    /// The share of the wrong opinions that a pause or a partition took part in.
+    pub share_with_faults: f64,
+    /// How many messages were sent.
+    messages: f64,
     /// Whether a living node was declared dead, or a living leader was challenged in an election.
     is_harmful: bool,
     /// Whether a trial began before the cluster had recovered from another one.
@@ -93,12 +127,15 @@ struct Observation {
 }
 
 /// The faults of a run.
-struct Schedule<'a> {
-    trials: &'a [(f64, &'a Trial)],
+pub(super) struct Schedule<'a> {
+    pub trials: &'a [(f64, &'a Trial)],
     /// Faults that occur at their own times.
-    ordinary: &'a [FaultConfig],
-    warmup: f64,
-    end: f64,
+    pub frequent: &'a [FaultConfig],
+    /// Further events, with their times in the run.
+    pub background: &'a [TrialEvent],
+    pub luck: Option<&'a BadLuck>,
+    pub warmup: f64,
+    pub end: f64,
 }
 
 /// Simulates the trials of one scenario after the other.
@@ -112,6 +149,10 @@ pub(super) struct Trials<'a> {
     permanent: Vec<FaultConfig>,
     /// The estimated CPU time of a simulated second.
     cost: f64,
+    /// The same without the fast path.
+    plain_cost: f64,
+    /// The messages per second that the estimate expects.
+    usual_messages: f64,
     spent: f64,
     faults: u64,
     /// What each scenario observed in common runs, the last scenario first.
@@ -121,7 +162,8 @@ pub(super) struct Trials<'a> {
 impl<'a> Trials<'a> {
     pub(super) fn new(scenarios: Vec<&'a Scenario>, metric: Metric, control: &'a RunControl) -> Trials<'a> {
         let scenario = scenarios[0];
-        let cost = RunCost::of(scenario).seconds(1, 1);
+        let cost = RunCost::of(scenario);
+        let per_second = |cost: RunCost| cost.seconds(1, 1) / scenario.duration.seconds();
         let measured = scenario.warmup..scenario.duration;
         Trials {
             metric,
@@ -132,7 +174,9 @@ impl<'a> Trials<'a> {
                 .iter()
                 .filter_map(|fault| fault.as_permanent(measured.clone()))
                 .collect(),
-            cost: cost / scenario.duration.seconds(),
+            cost: per_second(cost),
+            plain_cost: per_second(RunCost { fast_path_saving: 0.0, ..cost }),
+            usual_messages: cost.messages / scenario.duration.seconds(),
             spent: 0.0,
             faults: 0,
             known: BTreeMap::new(),
@@ -169,9 +213,27 @@ impl<'a> Trials<'a> {
         libm::exp2(libm::log2(cpu_seconds / self.cost).round())
     }
 
-    /// How many trials a run has. With a detector that learns, they must affect few of the nodes.
+    /// The estimated CPU time of a simulated second with bad luck, in which this many faults begin.
+    pub(super) fn cost_with_bad_luck(&self, faults: f64) -> f64 {
+        SLOWDOWN_BY_BAD_LUCK * self.plain_cost + faults * FAULT_COST
+    }
+
+    pub(super) fn control(&self) -> &'a RunControl {
+        self.control
+    }
+
+    /// Adds the CPU time of runs that others have simulated for this scenario.
+    pub(super) fn add_spent(&mut self, seconds: f64) {
+        self.spent += seconds;
+    }
+
+    /// How many trials a run has. If they leave traces, they must affect few of the nodes.
     pub(super) fn per_run(&self, targets: usize) -> usize {
-        if self.spacing.learns { (targets / 8).clamp(1, TRIALS_PER_RUN) } else { TRIALS_PER_RUN }
+        if self.spacing.remembers {
+            (targets / NODES_PER_TRIAL).clamp(1, TRIALS_PER_RUN)
+        } else {
+            TRIALS_PER_RUN
+        }
     }
 
     /// Random numbers that choose the trials of a run.
@@ -181,27 +243,6 @@ impl<'a> Trials<'a> {
 
     fn streams(&self, key: RunKey) -> RandomStreams {
         RandomStreams::new(self.scenario().seed, key.number)
-    }
-
-    /// The value of the metric in a time without trials, which starts after `start`.
-    pub(super) fn ordinary(
-        &mut self,
-        key: RunKey,
-        faults: &[FaultConfig],
-        start: f64,
-        length: f64,
-    ) -> Result<f64, Error> {
-        let warmup = start + self.spacing.warmup;
-        let schedule = Schedule { trials: &[], ordinary: faults, warmup, end: warmup + length };
-        Ok(self.observe(key, 0, &schedule)?.value)
-    }
-
-    /// The same for a variant of the scenario, without its recurring faults.
-    pub(super) fn ordinary_in(&mut self, variant: &Scenario, run: u32, length: f64) -> Result<f64, Error> {
-        let mut trials = Trials::new(vec![variant], self.metric, self.control);
-        let value = trials.ordinary(RunKey::COMMON.with(run.into()), &[], 0.0, length);
-        self.spent += trials.spent;
-        value
     }
 
     /// Whether any of these trials causes a false positive or an unnecessary election.
@@ -248,11 +289,11 @@ impl<'a> Trials<'a> {
     fn with_times<'t>(&mut self, key: RunKey, trials: &'t [Trial]) -> Vec<(f64, &'t Trial)> {
         self.faults += trials.len() as u64;
         let mut random = self.streams(key).of(RandomPurpose::FaultSample).at(1, 0);
-        let cycle = self.scenario().heartbeat_timing().interval.max(self.scenario().detector.check.period());
+        let cycle = self.scenario().time_scale().cycle;
         let mut time = self.spacing.warmup + random.fraction() * self.spacing.reaction;
         let mut timed = Vec::new();
         for trial in trials {
-            time += random.fraction() * cycle.seconds();
+            time += random.fraction() * cycle;
             timed.push((time, trial));
             time += self.time_for(trial);
         }
@@ -261,31 +302,59 @@ impl<'a> Trials<'a> {
 
     /// The length of a trial, and of the rest after it.
     fn time_for(&self, trial: &Trial) -> f64 {
-        let length = trial.iter().map(|event| event.start + event.length).fold(0.0, f64::max);
-        let has_tcp = self.scenario().network.deliveries().any(|link| link.transport() != Transport::Udp);
+        let length = length_of(trial);
         let loses_packets = trial.iter().any(|event| !matches!(event.effect, FaultEffect::Pause(_)));
-        let backoff = if has_tcp && loses_packets { length.min(LONGEST_BACKOFF) } else { 0.0 };
+        let backoff = if self.scenario().network.has_tcp() && loses_packets {
+            length.min(LONGEST_BACKOFF)
+        } else {
+            0.0
+        };
         length + backoff + self.spacing.reaction
     }
 
     fn schedule<'t>(&self, trials: &'t [(f64, &'t Trial)]) -> Schedule<'t> {
         let (start, last) = trials[trials.len() - 1];
-        Schedule { trials, ordinary: &[], warmup: trials[0].0, end: start + self.time_for(last) }
+        let (warmup, end) = (trials[0].0, start + self.time_for(last));
+        Schedule { trials, frequent: &[], background: &[], luck: None, warmup, end }
     }
 
     /// Simulates a run, unless an earlier scenario has. The variants of a key have the same random numbers.
-    fn observe(&mut self, key: RunKey, variant: u64, schedule: &Schedule<'_>) -> Result<Observation, Error> {
-        let cost = self.cost * schedule.end + START_COST * f64::from(self.scenario().cluster().nodes() + 20);
-        self.spent += cost;
-        if let Some(known) = self.known.get(&key.with(variant)) {
-            return Ok(known[self.scenarios.len() - 1]);
-        }
+    pub(super) fn observe(
+        &mut self,
+        key: RunKey,
+        variant: u64,
+        schedule: &Schedule<'_>,
+    ) -> Result<Observation, Error> {
+        let per_second = if schedule.luck.is_some() { self.cost_with_bad_luck(0.0) } else { self.cost };
+        let cost = per_second * schedule.end
+            + FAULT_COST * schedule.background.len() as f64
+            + START_COST * f64::from(self.scenario().cluster().nodes() + NODES_TO_START_RUN);
+        let observation = match self.known.get(&key.with(variant)) {
+            Some(known) => known[self.scenarios.len() - 1],
+            None => self.observe_anew(key, variant, schedule, cost)?,
+        };
+        let extra_messages = observation.messages - self.usual_messages * (schedule.end - schedule.warmup);
+        self.spent += cost + EXTRA_MESSAGE_COST * extra_messages.max(0.0);
+        Ok(observation)
+    }
+
+    fn observe_anew(
+        &mut self,
+        key: RunKey,
+        variant: u64,
+        schedule: &Schedule<'_>,
+        cost: f64,
+    ) -> Result<Observation, Error> {
         let overlaps = |opinion: &WrongOpinion| {
             let lasts = opinion.start.seconds()..opinion.end.seconds();
             schedule.trials.iter().skip(1).any(|(start, _)| lasts.contains(start))
         };
+        let (metric, watched_nodes) = (self.metric, self.scenario().watched_nodes());
         let observation = |record: &RunRecord| Observation {
-            value: self.metric.total_in(record),
+            value: metric.total_in(record),
+            share_lost: record.share_out_of_service(watched_nodes),
+            share_with_faults: share_with_faults(record),
+            messages: record.sent() as f64,
             is_harmful: record.outcome.false_positives + record.leadership().unnecessary_elections > 0,
             has_overlap: record.outcome.wrong_opinions.iter().any(overlaps),
         };
@@ -301,16 +370,21 @@ impl<'a> Trials<'a> {
         let (scenario, random_streams, end) = (self.scenario(), self.streams(key), time(schedule.end));
         let cluster = scenario.cluster();
         let mut faults =
-            plan_all(&[&self.permanent, schedule.ordinary].concat(), &cluster, end, random_streams);
+            plan_all(&[&self.permanent, schedule.frequent].concat(), &cluster, end, random_streams);
         let events =
-            schedule.trials.iter().flat_map(|(at, trial)| trial.iter().map(move |event| (at, event)));
+            schedule.trials.iter().flat_map(|(at, trial)| trial.iter().map(move |event| (*at, event)));
+        let events = events.chain(schedule.background.iter().map(|event| (0.0, event)));
         for (fault_id, (at, event)) in ((scenario.faults.len() as u64) << 32..).zip(events) {
             let begin = FaultEvent::Begin { fault_id, target: event.target, effect: event.effect.clone() };
             faults.push((time(at + event.start), begin));
             faults.push((time(at + event.start + event.length), FaultEvent::End { fault_id }));
         }
         faults.sort_by_key(|(time, _)| *time);
-        let network = scenario.network.to_network();
+        let mut network = scenario.network.to_network();
+        if let Some(luck) = schedule.luck {
+            luck.in_faults(&mut faults);
+            network = luck.in_network(network);
+        }
         let run = RunSetup {
             cluster,
             network: &if key.is_lossless { network.without_loss() } else { network },
@@ -328,4 +402,11 @@ impl<'a> Trials<'a> {
         let scenarios = if key.is_common { &self.scenarios } else { &self.scenarios[..1] };
         run_planned(scenarios, &run, &self.control.with_work(work)).ok_or_else(Error::interrupted)
     }
+}
+
+fn share_with_faults(record: &RunRecord) -> f64 {
+    let by_cause = |cause: Cause| record.outcome.wrong_opinions_by_cause[cause as usize] as f64;
+    let with_faults: f64 = [Cause::Partition, Cause::Pause, Cause::ObserverPause].map(by_cause).iter().sum();
+    let first_hand = record.outcome.wrong_opinions_total() as f64 - by_cause(Cause::ReportedByOther);
+    with_faults / first_hand.max(1.0)
 }

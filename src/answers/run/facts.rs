@@ -31,7 +31,10 @@ impl RunReport<'_> {
             ("failover time", self.failover_fact()),
             ("failed requests", self.failed_requests_fact()),
             ("restarts", self.restarts_fact()),
-            ("false positives", Some(self.long_term().map_or_else(|| self.false_positive_fact(), rate_fact))),
+            (
+                "false positives",
+                Some(self.long_term().as_ref().map_or_else(|| self.false_positive_fact(), rate_fact)),
+            ),
             (
                 "in these runs",
                 self.long_term().map(|_| {
@@ -55,7 +58,7 @@ impl RunReport<'_> {
                     format!(
                         "{}{}",
                         if self.is_sample() { "at least " } else { "" },
-                        self.time_per_fault(Metric::SplitBrain)
+                        self.time_per_fault(self.total(Metric::SplitBrain))
                     )
                 })
                 .filter(|_| !scenario.topology_properties().elects_leader),
@@ -92,6 +95,9 @@ impl RunReport<'_> {
         let Some(mean) = self.summary.estimate(Metric::DetectionMean) else {
             return "no crash to detect".to_owned();
         };
+        if self.total(Metric::Detected) == 0.0 && self.are_undetected_too_late() {
+            return "unknown: use a longer duration, or earlier faults".to_owned();
+        }
         let mut parts = Vec::new();
         if mean.value.is_finite() {
             parts.push(format!("mean {}", with_margin(mean, short_duration)));

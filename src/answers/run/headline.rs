@@ -5,6 +5,7 @@ use crate::analysis::theory::Prediction;
 use crate::answers::long_term::{caveats, rate_sentence};
 use crate::base::units::numbers::{counted, format_number, how_often, percent, short_duration, short_number};
 use crate::base::units::time::Time;
+use crate::engine::outcome::run_outcome::{CrashOutcome, CrashRecord};
 use crate::engine::protocol::FaultEvent;
 use crate::engine::rng::RandomStreams;
 use crate::model::faults::{FaultConfig, plan_all};
@@ -61,7 +62,8 @@ impl RunReport<'_> {
     pub(super) fn answer(&self, question: Question) -> String {
         // What short runs count says little about rare faults.
         let is_counted = self.long_term().is_none()
-            || self.scenario.has_one_off_fault() && self.total(Metric::FalsePositives) > 0.0;
+            || self.scenario.faults_without_rate().next().is_some()
+                && self.total(Metric::FalsePositives) > 0.0;
         let (detection, false_positives) =
             (self.detection_sentence(), is_counted.then(|| self.false_positive_sentence()));
         let sentences = match question {
@@ -94,8 +96,8 @@ impl RunReport<'_> {
         ];
         sentences.splice(..0, alarms.into_iter().flatten());
         if let Some(rate) = self.long_term() {
-            sentences.push(rate_sentence(self.scenario, rate));
-            sentences.extend(caveats(self.scenario, "The rate"));
+            sentences.push(rate_sentence(self.scenario, &rate));
+            sentences.extend(caveats(self.scenario, "The rate", self.scenario.faults_without_rate()));
         }
         sentences.join(" ")
     }
@@ -117,10 +119,16 @@ impl RunReport<'_> {
     }
 
     fn killed_sentence(&self) -> Option<String> {
-        // With a standby, the old leader is meant to stay down.
-        let has_standby = self.scenario.actions.is_some_and(|actions| actions.fail_over.is_some());
-        let share = self.most_of_node_time(Metric::RestartDowntime).filter(|_| !has_standby)?;
-        Some(format!("Restarts or fencing keep the nodes down for {share} of the time."))
+        let share = self.most_of_node_time(Metric::RestartDowntime)?;
+        let sentence = format!("Restarts or fencing keep the nodes down for {share} of the time.");
+        match self.scenario.actions.and_then(|actions| actions.fail_over) {
+            None => Some(sentence),
+            // The nodes that a monitor watches are old leaders, which are meant to stay down.
+            Some(_) if self.scenario.cluster().non_members() > 0 => None,
+            Some(_) => {
+                Some(format!("{sentence} The figures for clients assume standbys that are not among them."))
+            }
+        }
     }
 
     fn stuck_sentence(&self) -> Option<String> {
@@ -141,7 +149,9 @@ impl RunReport<'_> {
     fn detection_sentence(&self) -> Option<String> {
         let (detected, undetected) = (self.total(Metric::Detected), self.total(Metric::Undetected));
         let crash = self.failure_noun();
-        if detected == 0.0 {
+        if detected == 0.0 && self.are_undetected_too_late() {
+            return Some(format!("The runs end too soon after a {crash} to detect it."));
+        } else if detected == 0.0 {
             return (undetected > 0.0)
                 .then(|| format!("No {crash} is detected (0 of {}).", format_number(undetected)));
         }
@@ -172,11 +182,25 @@ impl RunReport<'_> {
                 if undetected == 1.0 { "is" } else { "are" },
                 if self.total(Metric::Missed) == undetected {
                     ", because the node restarts first"
+                } else if self.are_undetected_too_late() {
+                    ", because the run ends first"
                 } else {
                     ""
                 },
             ),
         })
+    }
+
+    /// Whether there are undetected failures, but only so near the end of a run that their timeout had not expired.
+    pub(super) fn are_undetected_too_late(&self) -> bool {
+        let scale = self.scenario.time_scale();
+        let is_late = |crash: &&CrashRecord| {
+            let left = self.scenario.duration - (crash.at - Time::ZERO);
+            crash.outcome(crash.declared) == CrashOutcome::Pending
+                && left.seconds() < scale.longest_timeout + scale.gap
+        };
+        let late = self.sum_over_runs(|run| run.outcome.crashes.iter().filter(is_late).count() as f64);
+        (1.0..=late).contains(&self.total(Metric::Undetected))
     }
 
     /// When the first and the last node know of a crash, if these times differ.
@@ -248,7 +272,7 @@ impl RunReport<'_> {
         match is_split {
             true => format!(
                 "The two sides mark each other down for {}: a split brain.",
-                self.time_per_fault(Metric::SplitBrain)
+                self.time_per_fault(self.total(Metric::SplitBrain))
             ),
             false => {
                 "One side of the partition marks the other down, with no lasting split brain.".to_owned()
@@ -259,17 +283,23 @@ impl RunReport<'_> {
     fn two_leaders_sentence(&self) -> Option<String> {
         match self.total(Metric::TwoLeaders) {
             0.0 => self.has_only_partitions().then(|| "There are never two leaders.".to_owned()),
-            _ => Some(format!("Two nodes lead at once for {}.", self.time_per_fault(Metric::TwoLeaders))),
+            _ => Some(format!(
+                "Two nodes lead at once for {}.",
+                self.time_per_fault(self.total(Metric::TwoLeaders))
+            )),
         }
     }
 
     fn elections_sentence(&self) -> Option<String> {
-        let leaderless = match self.total(Metric::Leaderless) {
+        let leaderless = match self.leaderless_by_faults() {
             // An isolated leader still counts as a leader, although the others cannot reach it.
             0.0 if self.has_only_partitions() => return None,
+            0.0 if self.total(Metric::Leaderless) > 0.0 => {
+                "After the first election, the cluster always has a leader.".to_owned()
+            }
             0.0 => "The cluster always has a leader.".to_owned(),
             _ if self.is_leaderless_until_detection() => "Until then, the cluster has no leader.".to_owned(),
-            _ => format!("The cluster has no leader for {}.", self.time_per_fault(Metric::Leaderless)),
+            total => format!("The cluster has no leader for {}.", self.time_per_fault(total)),
         };
         Some(match self.total(Metric::UnnecessaryElections) {
             _ if self.has_only_partitions() => leaderless,
@@ -282,9 +312,19 @@ impl RunReport<'_> {
         })
     }
 
+    /// The time without a leader. If only crashes can cause it, the first election is left out: it belongs to none.
+    fn leaderless_by_faults(&self) -> f64 {
+        self.sum_over_runs(|run| {
+            let leadership = run.leadership();
+            let at_start =
+                leadership.first_election_nanos.filter(|_| self.only_crashes_matter()).unwrap_or(0);
+            leadership.leaderless_nanos.saturating_sub(at_start) as f64 / 1e9
+        })
+    }
+
     /// Whether the cluster has no leader only until a crash is detected, within the three digits that are shown.
     fn is_leaderless_until_detection(&self) -> bool {
-        let per_crash = self.total(Metric::Leaderless) / self.total(Metric::Crashes);
+        let per_crash = self.leaderless_by_faults() / self.total(Metric::Crashes);
         let is_same = |detection: f64| (per_crash - detection).abs() <= 0.001 * per_crash;
         self.only_crashes_matter() && self.value(Metric::DetectionMean).is_some_and(is_same)
     }
@@ -294,8 +334,8 @@ impl RunReport<'_> {
     }
 
     /// A total time per partition or crash if nothing else can cause it, and otherwise as a share of all time.
-    pub(super) fn time_per_fault(&self, metric: Metric) -> String {
-        let (total, crashes) = (self.total(metric), self.total(Metric::Crashes));
+    pub(super) fn time_per_fault(&self, total: f64) -> String {
+        let crashes = self.total(Metric::Crashes);
         if self.has_only_partitions()
             && self.planned_faults() > 0.0
             && !self.scenario.network.can_lose_messages()

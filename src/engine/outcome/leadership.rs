@@ -47,6 +47,7 @@ impl Leaders {
         match (leads, role == ElectionRole::Leader) {
             (false, true) => {
                 self.count_time(now);
+                self.outcome.first_election_nanos.get_or_insert(self.outcome.leaderless_nanos);
                 self.leaders.insert(node, now);
             }
             (true, false) => self.node_crashed(node, now),
@@ -105,6 +106,7 @@ mod tests {
         leaders.set_role(NodeId(2), ElectionRole::Leader, at(24));
         let expected = Leadership {
             leaderless_nanos: nanos(4),
+            first_election_nanos: Some(0),
             two_leaders_nanos: nanos(2),
             elections: 2,
             unnecessary_elections: 1,

@@ -62,11 +62,6 @@ impl ReplayEvent {
         }
     }
 
-    /// A pause or an outage at time zero.
-    pub(crate) fn new(kind: ReplayKind, length: Span) -> ReplayEvent {
-        ReplayEvent { kind, at: Span::ZERO, r#for: length, latency: None, loss: None, source: String::new() }
-    }
-
     /// For how many seconds it can hold up a heartbeat.
     pub(crate) fn length(&self) -> f64 {
         self.latency.unwrap_or(self.r#for).seconds()

@@ -2,23 +2,40 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::base::statistics::Bounds;
+use super::RunRecord;
+use crate::base::statistics::{self, Bounds};
 
 /// How fast a count grows in the whole cluster, in a time that is long enough for all rare faults.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct LongTermRate {
     /// The rate per second.
     pub per_s: Bounds,
-    /// The part of it that comes from the formula for coincidences.
-    pub calculated_per_s: f64,
+    /// The part of it that is extrapolated from runs with more bad luck.
+    pub extrapolated_per_s: f64,
     /// Its causes, the largest first.
     pub causes: Vec<RateCause>,
     /// About the most that one fault adds, among the main causes.
     pub at_once: f64,
-    /// How many faults were simulated.
-    pub faults: u64,
+    /// How it was found.
+    pub source: RateSource,
     /// The number of members of the cluster.
     pub members: u32,
+}
+
+/// How a rate was found.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum RateSource {
+    /// By fault sampling.
+    Sampled {
+        /// How many faults were simulated.
+        faults: u64,
+        /// Whether the runs of the scenario have no fault that the rate leaves out. Then they can show that it is too low.
+        covers_runs: bool,
+        /// Whether they can have every fault of the rate, with its whole effect. Then they can show that it is too high.
+        is_covered_by_runs: bool,
+    },
+    /// The runs have counted false positives that contradict fault sampling.
+    Counted,
 }
 
 /// A cause of a rate.
@@ -45,6 +62,44 @@ impl Survival {
 }
 
 impl LongTermRate {
+    /// The rate that the first run carries, unless the runs have refuted it. A plain run overrules every shortcut.
+    pub(crate) fn of_runs(records: &[RunRecord]) -> Option<LongTermRate> {
+        /// A cluster that is out of service for more of the time has fewer false positives for that reason.
+        const MAX_SHARE_LOST: f64 = 0.1;
+        let sampled = records.first()?.long_term.as_deref()?;
+        let (RateSource::Sampled { covers_runs, is_covered_by_runs, .. }, Some(counted)) =
+            (sampled.source, sampled.counted_in(records))
+        else {
+            return Some(sampled.clone());
+        };
+        let is_in_service =
+            records.iter().all(|run| run.share_out_of_service(sampled.members) < MAX_SHARE_LOST);
+        let is_too_low = covers_runs && counted.low > sampled.per_s.high;
+        let is_too_high = is_covered_by_runs && is_in_service && counted.high < sampled.per_s.low;
+        let source = RateSource::Counted;
+        Some(match is_too_low || is_too_high {
+            true => LongTermRate {
+                per_s: counted,
+                extrapolated_per_s: 0.0,
+                causes: Vec::new(),
+                source,
+                ..*sampled
+            },
+            false => sampled.clone(),
+        })
+    }
+
+    /// The false positives per second in these runs. Those that one fault causes at once say no more than one.
+    fn counted_in(&self, records: &[RunRecord]) -> Option<Bounds> {
+        let at_once = self.at_once.max(1.0);
+        let bursts =
+            |run: &RunRecord| ((run.outcome.false_positives as f64 / at_once).ceil() as u64, run.counted_s);
+        let rate = statistics::rate(&records.iter().map(bursts).collect::<Vec<_>>())?;
+        let false_positives: u64 = records.iter().map(|run| run.outcome.false_positives).sum();
+        let per_burst = if rate.count == 0 { at_once } else { false_positives as f64 / rate.count as f64 };
+        Some(Bounds { low: rate.interval.low, value: rate.value, high: rate.interval.high }.times(per_burst))
+    }
+
     /// The rate of the cluster in this many days.
     pub(crate) fn in_days(&self, days: f64) -> Bounds {
         self.per_s.times(days * 86_400.0)

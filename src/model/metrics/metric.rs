@@ -1,6 +1,7 @@
 //! The list of all metrics.
 
 use super::DetectedBy::{All, Authority, First, Majority};
+use super::LongTermRate;
 use super::MetricFormula::{
     Accuracy, Maximum, Mean, RareCount, Rate, Ratio, Recurrence, Share, Sum, Total, Undetected,
 };
@@ -209,12 +210,14 @@ impl Metric {
         self.definition().formula
     }
 
-    /// Its estimate by fault sampling, if there is one. That replaces what the runs have counted.
+    /// Its estimate by fault sampling, if there is one. That replaces what the runs have counted, unless they refute it.
     pub(crate) fn sampled(self, records: &[RunRecord]) -> Option<Estimate> {
-        let rate = records.first()?.long_term.as_ref()?;
+        let rate = || LongTermRate::of_runs(records);
         match self {
-            Metric::FalsePositivesPerMonth => Some(rate.in_days(30.0).into()),
-            Metric::FalsePositivesPerNodeDay => Some(rate.in_days(1.0 / f64::from(rate.members)).into()),
+            Metric::FalsePositivesPerMonth => rate().map(|rate| rate.in_days(30.0).into()),
+            Metric::FalsePositivesPerNodeDay => {
+                rate().map(|rate| rate.in_days(1.0 / f64::from(rate.members)).into())
+            }
             _ => None,
         }
     }

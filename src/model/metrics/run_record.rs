@@ -193,6 +193,14 @@ impl RunRecord {
         self.outcome.node_nanos.saturating_sub(self.outcome.unwatched_node_nanos) as f64 / 1e9
     }
 
+    /// The share of the time in which living nodes are marked down, killed or unwatched, or in which there is no leader.
+    pub(crate) fn share_out_of_service(&self, watched_nodes: u32) -> f64 {
+        let leaderless = self.leadership().leaderless_nanos as f64 / 1e9 / self.counted_s;
+        let unwatched = if self.outcome.leadership.is_none() { self.unmonitored_s() } else { 0.0 };
+        let down = (self.outcome.false_downtime_nanos + self.restarts().downtime_nanos) as f64 / 1e9;
+        leaderless.max((down + unwatched) / (f64::from(watched_nodes) * self.counted_s)).min(1.0)
+    }
+
     /// Seconds in which observer and subject were up, summed over pairs.
     pub fn pair_s(&self) -> f64 {
         self.outcome.pair_nanos as f64 / 1e9
@@ -209,7 +217,7 @@ impl RunRecord {
     }
 
     /// Frees the details that only files contain. Metrics need only the sums.
-    pub(crate) fn drop_details(&mut self) {
+    pub fn drop_details(&mut self) {
         self.outcome.wrong_opinions = Vec::new();
         self.traffic.by_second = Vec::new();
     }

@@ -234,7 +234,13 @@ fn the_time_without_a_leader_is_reported_once() {
     run.outcome.unmonitored_nanos = Some(5 * SECOND);
     assert_eq!(of(&[run.clone()], "unmonitored_s").map(|estimate| estimate.value), Some(5.0));
     let (leaderless_nanos, two_leaders_nanos) = (3 * SECOND, SECOND);
-    let found = Leadership { leaderless_nanos, two_leaders_nanos, elections: 2, unnecessary_elections: 1 };
+    let found = Leadership {
+        leaderless_nanos,
+        two_leaders_nanos,
+        elections: 2,
+        unnecessary_elections: 1,
+        ..Leadership::default()
+    };
     run.outcome.leadership = Some(found);
     let values = ["leaderless_s", "two_leaders_s", "elections", "unnecessary_elections"]
         .map(|name| of(&[run.clone()], name).map(|estimate| estimate.value));

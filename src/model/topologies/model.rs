@@ -186,14 +186,3 @@ pub(crate) enum DetectionModel {
     /// There is no formula, for this reason.
     Unknown(&'static str),
 }
-
-impl DetectionModel {
-    /// How many observers decide about a node together, and how many of them must miss it.
-    pub(crate) fn observers_and_quorum(self) -> (u32, u32) {
-        match self {
-            DetectionModel::Observers { observers, quorum, .. }
-            | DetectionModel::ElectionTimeout { followers: observers, quorum, .. } => (observers, quorum),
-            _ => (1, 1),
-        }
-    }
-}

@@ -1,0 +1,284 @@
+//! The rate of false positives by coincidences that are too rare to count.
+//!
+//! The engine simulates the ordinary time with so much [bad luck](super::bad_luck) that it can count them, and then with less
+//! and less. The logarithm of the rate falls in a nearly straight line with the power of the probabilities. That line is
+//! continued to the power 1, which is reality. With much bad luck, false positives get in each other's way and the line
+//! is too flat. So it errs on the safe side.
+
+use super::ORDINARY_LENGTH;
+use super::bad_luck::BadLuck;
+use super::ordinary_time::OrdinaryTime;
+use super::trials::{RunKey, Trials};
+use crate::base::error::Error;
+use crate::base::statistics::{self, Bounds, CountAt, Trend};
+use crate::base::units::numbers::sort_by_number;
+use crate::engine::control::RunControl;
+use crate::model::detectors::{DetectorKind, timeout::Timeout};
+use crate::model::metrics::Metric;
+use crate::model::scenario::Scenario;
+
+/// The first level turns a packet loss of 0.01 % into 10 %. Usual timeouts can count their false positives there.
+const FIRST_POWER: f64 = 0.25;
+/// It gets this share of the effort. Each level at which the cluster works doubles that, so that seven fit.
+const FIRST_SHARE: f64 = 1.0 / 128.0;
+/// A search for levels that can count gives up after this many.
+const MAX_LEVELS: usize = 24;
+/// A level has up to this many runs. They show how bursty the counts are, and each starts with a healthy cluster.
+const MAX_RUNS: u32 = 8;
+/// It has fewer if their warm-up would take more than this share of the time.
+const MAX_SHARE_UNMEASURED: f64 = 0.25;
+/// A level is chosen for this many false positives. More would be more precise, but further from reality.
+const AIMED_COUNT: f64 = 60.0;
+/// With fewer, a level only shows that the rate is low.
+const ENOUGH_TO_COUNT: f64 = 5.0;
+/// The line goes through the levels nearest to reality, until their rates differ by this factor.
+const FITTED_RANGE: f64 = 30.0;
+/// A level has at most this share of the rate with the worst luck. Otherwise the cluster hardly gets time to recover.
+const MAX_SHARE_OF_WORST: f64 = 0.03;
+/// The upper limit lets the rest of the line fall this share less. Coincidences that need fewer mishaps, but also a rare
+/// phase, are hardly seen with bad luck. Without it they can be the most frequent ones.
+const HIDDEN_FALL: f64 = 0.15;
+/// A cluster that is out of service for more of the time has hardly a node left to lose.
+const MAX_SHARE_LOST: f64 = 0.8;
+/// If it is out of service even above this power, bad luck is not the reason.
+const NEARLY_REAL: f64 = 0.9;
+
+/// The false positives per second in reality.
+pub(super) struct Extrapolated {
+    pub per_s: Bounds,
+    /// The share of them in which a fault takes part.
+    pub with_faults: f64,
+    /// The estimated CPU time, in seconds.
+    pub cost: f64,
+}
+
+/// When an extrapolation is good enough.
+#[derive(Clone, Copy)]
+pub(super) struct Aim {
+    /// An upper limit below this rate changes nothing, and one above the next is worth more effort.
+    pub negligible: f64,
+    pub decisive: f64,
+    /// The CPU time that is usually spent, and that for a decisive rate.
+    pub usual: f64,
+    pub at_most: f64,
+}
+
+impl Aim {
+    fn is_reached(&self, rate: Bounds, cpu_time: f64) -> bool {
+        rate.high < self.negligible
+            || cpu_time > if rate.high < self.decisive { self.usual } else { self.at_most }
+    }
+}
+
+/// `None` if the rate must be counted instead.
+pub(super) fn extrapolate(
+    scenario: &Scenario,
+    ordinary: &OrdinaryTime,
+    aim: Aim,
+    control: &RunControl,
+) -> Result<Option<Extrapolated>, Error> {
+    let Some(scenario) = without_learning(scenario) else { return Ok(None) };
+    let mut ladder = Ladder::new(&scenario, ordinary, control);
+    let (mut power, mut cpu_time) = (FIRST_POWER, FIRST_SHARE * aim.usual);
+    for _ in 0..MAX_LEVELS {
+        let count = ladder.add_level(power, cpu_time)?;
+        if count.is_some() {
+            cpu_time *= 2.0;
+        }
+        let is_enough = |rate: Bounds| aim.is_reached(rate, ladder.trials.spent() + cpu_time);
+        let can_count_reality = power == 1.0 && count.is_some_and(|count| count > 0.0);
+        if can_count_reality || ladder.broken_at > NEARLY_REAL {
+            return Ok(None);
+        } else if ladder.rate().is_some_and(is_enough) {
+            break;
+        }
+        power = ladder.next_power(cpu_time);
+    }
+    let mut counted = ladder.levels.iter().filter(|level| level.count() > 0.0);
+    let with_faults = counted.next().map_or(0.0, |level| level.with_faults / level.count());
+    let Some(mut rate) =
+        ladder.rate().map(|per_s| Extrapolated { per_s, with_faults, cost: ladder.trials.spent() })
+    else {
+        return Ok(None);
+    };
+    if let Some(lossier) = with_highest_likely_loss(&scenario) {
+        let Some(cautious) = extrapolate(&lossier, ordinary, aim, control)? else {
+            return Ok(None);
+        };
+        (rate.per_s.high, rate.cost) = (rate.per_s.high.max(cautious.per_s.high), rate.cost + cautious.cost);
+    }
+    Ok(Some(rate))
+}
+
+/// A detector that learns would get used to bad luck, and seem safer than it is. So it keeps its shortest timeout.
+fn without_learning(scenario: &Scenario) -> Option<Scenario> {
+    let (mut fixed, detector) = (scenario.clone(), scenario.detector.kind.implementation());
+    if detector.learns() {
+        let timeout = detector.shortest_time_to_suspicion(scenario.heartbeat_timing().interval)?.min;
+        fixed.detector.kind = DetectorKind::Timeout(Timeout { timeout });
+    }
+    Some(fixed)
+}
+
+/// If the packet loss is calculated from a few lost pings: the scenario with its upper limit.
+fn with_highest_likely_loss(scenario: &Scenario) -> Option<Scenario> {
+    let mut lossier = scenario.clone();
+    let (conditions, loss) = (lossier.conditions.as_mut()?, &mut lossier.network.default.loss);
+    let losses = conditions.single_losses.take().filter(|_| conditions.loss == *loss)?;
+    // The packet loss stands for one loss more than the log has.
+    let factor = Bounds::from(Some(statistics::count(&[losses.into()]))).high / f64::from(losses + 1);
+    *loss = (*loss * factor).min(1.0);
+    Some(lossier)
+}
+
+/// The levels of bad luck that were simulated.
+struct Ladder<'a> {
+    trials: Trials<'a>,
+    ordinary: &'a OrdinaryTime,
+    luck: BadLuck,
+    /// Those at which the cluster works, the nearest to reality first.
+    levels: Vec<Level>,
+    /// The highest power at which it does not.
+    broken_at: f64,
+    /// How many runs there were.
+    runs: u64,
+    /// By which factor the last level took longer than it should have.
+    slowdown: f64,
+}
+
+/// The runs with one power.
+struct Level {
+    power: f64,
+    /// Each counts for the time in which the cluster was in service.
+    runs: Vec<CountAt>,
+    /// The false positives in which a fault took part.
+    with_faults: f64,
+}
+
+impl Level {
+    fn count(&self) -> f64 {
+        self.runs.iter().map(|run| run.count).sum()
+    }
+
+    fn rate(&self) -> f64 {
+        self.count() / self.runs.iter().map(|run| run.time).sum::<f64>()
+    }
+}
+
+impl<'a> Ladder<'a> {
+    fn new(scenario: &'a Scenario, ordinary: &'a OrdinaryTime, control: &'a RunControl) -> Ladder<'a> {
+        let trials = Trials::new(vec![scenario], Metric::FalsePositives, control);
+        Ladder {
+            trials,
+            ordinary,
+            luck: BadLuck::none(scenario),
+            levels: Vec::new(),
+            broken_at: 0.0,
+            runs: 0,
+            slowdown: 1.0,
+        }
+    }
+
+    /// The CPU time of a simulated second with the current luck.
+    fn expected_cost(&self) -> f64 {
+        let gap = self.trials.scenario().time_scale().gap;
+        self.trials.cost_with_bad_luck(self.ordinary.fault_rate(Some(&self.luck), gap))
+    }
+
+    /// The time of a run that is not measured.
+    fn unmeasured(&self) -> f64 {
+        self.trials.spacing.warmup + self.trials.spacing.reaction + self.ordinary.period()
+    }
+
+    /// The number and the length of the runs that take about this CPU time.
+    fn runs_within(&self, cpu_time: f64) -> (u32, f64) {
+        let time = cpu_time / (self.slowdown * self.expected_cost());
+        let unmeasured = self.unmeasured();
+        let runs = ((time / unmeasured * MAX_SHARE_UNMEASURED) as u32).clamp(1, MAX_RUNS);
+        (runs, (time / f64::from(runs) - unmeasured).max(ORDINARY_LENGTH.min * self.trials.spacing.reaction))
+    }
+
+    /// Returns its false positives; `None` if the cluster does not work with so much bad luck.
+    fn add_level(&mut self, power: f64, cpu_time: f64) -> Result<Option<f64>, Error> {
+        self.luck.set_power(power);
+        let ((runs, length), spent) = (self.runs_within(cpu_time), self.trials.spent());
+        let mut level = Level { power, runs: Vec::new(), with_faults: 0.0 };
+        for _ in 0..runs {
+            self.runs += 1;
+            let run = self.ordinary.simulate(
+                &mut self.trials,
+                RunKey::COMMON.with(self.runs),
+                length,
+                Some(&self.luck),
+            )?;
+            level.with_faults += run.value * run.share_with_faults;
+            level.runs.push(CountAt {
+                position: power,
+                count: run.value,
+                time: length * (1.0 - run.share_lost),
+            });
+        }
+        let expected = f64::from(runs) * (self.unmeasured() + length) * self.expected_cost();
+        self.slowdown = (self.trials.spent() - spent) / expected;
+        let in_service = level.runs.iter().map(|run| run.time).sum::<f64>() / (f64::from(runs) * length);
+        if in_service < 1.0 - MAX_SHARE_LOST {
+            self.broken_at = self.broken_at.max(power);
+            return Ok(None);
+        }
+        let count = level.count();
+        self.levels.push(level);
+        sort_by_number(&mut self.levels, |level| -level.power);
+        Ok(Some(count))
+    }
+
+    /// The line through the levels nearest to reality. As long as they show no slope, it begins at the worst luck.
+    fn trend(&self) -> Trend {
+        let (mut counts, mut lowest_rate, mut spans_range) = (Vec::new(), None, false);
+        for level in &self.levels {
+            counts.extend(&level.runs);
+            spans_range = level.count() >= ENOUGH_TO_COUNT
+                && level.rate() >= FITTED_RANGE * *lowest_rate.get_or_insert(level.rate());
+            if spans_range {
+                break;
+            }
+        }
+        let of_levels = Trend::of(&counts).filter(|_| lowest_rate.is_some());
+        counts.push(self.with_worst_luck());
+        let from_worst = Trend::of(&counts).expect("the worst luck has events");
+        of_levels
+            .filter(|trend| spans_range || trend.rate_at(1.0).high < from_worst.rate_at(1.0).high)
+            .unwrap_or(from_worst)
+    }
+
+    /// If everything goes wrong that can, each node is lost in the time that the cluster needs to react. A leader may be
+    /// the only one that is watched.
+    fn with_worst_luck(&self) -> CountAt {
+        let scenario = self.trials.scenario();
+        let nodes = if scenario.topology_properties().elects_leader { 1 } else { scenario.cluster().members };
+        let count = 2.0 * ENOUGH_TO_COUNT;
+        CountAt { position: 0.0, count, time: count * self.trials.spacing.reaction / f64::from(nodes) }
+    }
+
+    /// `None` unless the cluster works at some level.
+    fn rate(&self) -> Option<Bounds> {
+        let (nearest, trend) = (self.levels.first()?, self.trend());
+        let rate = trend.rate_at(1.0);
+        Some(Bounds {
+            high: rate.high * libm::exp(HIDDEN_FALL * trend.least_fall() * (1.0 - nearest.power)),
+            ..rate
+        })
+    }
+
+    /// The power at which this CPU time is expected to count enough. It is never far from those that were tried.
+    fn next_power(&self, cpu_time: f64) -> f64 {
+        let (Some(highest), Some(lowest)) = (self.levels.first(), self.levels.last()) else {
+            return (2.0 * self.broken_at).min(self.broken_at.midpoint(1.0));
+        };
+        let (runs, length) = self.runs_within(cpu_time);
+        let worst = self.with_worst_luck();
+        let rate =
+            (AIMED_COUNT / (f64::from(runs) * length)).min(MAX_SHARE_OF_WORST * worst.count / worst.time);
+        let power = self.trend().position_of(rate);
+        power.min(2.0 * highest.power).min(1.0).max(lowest.power.midpoint(self.broken_at))
+    }
+}
