@@ -36,8 +36,11 @@ use extrapolation::{Aim, Extrapolated, extrapolate};
 use trials::{Spacing, Trials};
 
 const ONCE_A_YEAR: f64 = 1.0 / (365.0 * 86_400.0);
-/// Faults are not simulated if they could add less than this, even with a false positive for each node.
+/// Faults are not simulated if they could add less than this rate, or this share of what the ordinary time has.
 const NEGLIGIBLE: f64 = 1e-6 * ONCE_A_YEAR;
+const NEGLIGIBLE_SHARE: f64 = 0.003;
+/// Each step of a refinement adds one run for this many that a class has.
+const RUNS_PER_ADDED_RUN: usize = 4;
 /// Answers show no lower rate than this.
 const ONCE_A_CENTURY: f64 = 0.01 * ONCE_A_YEAR;
 /// A part of a rate that is smaller than this share is well within the interval of the rest.
@@ -157,10 +160,9 @@ impl<'a> FaultSampler<'a> {
         let frequent = self.frequent_faults();
         let ordinary = self.count_ordinary_time(&frequent, &[])?;
         let is_counted = ordinary.has_effect();
-        let mut classes = self.fault_classes(if is_counted { &frequent } else { &[] })?;
-        let nodes = f64::from(self.scenario.cluster().nodes());
-        let negligible = classes.extract_if(.., |class| nodes * class.rate < NEGLIGIBLE);
-        let left_out: f64 = negligible.map(|class| nodes * class.rate).sum();
+        let negligible = NEGLIGIBLE.max(NEGLIGIBLE_SHARE * ordinary.samples().value());
+        let (mut classes, left_out) =
+            self.fault_classes(if is_counted { &frequent } else { &[] }, negligible)?;
         for class in &mut classes {
             self.add_runs(class, FIRST_FAULT_RUNS, is_counted)?;
         }
@@ -314,7 +316,7 @@ impl<'a> FaultSampler<'a> {
             let best = classes.iter_mut().max_by(|one, other| one.gain().total_cmp(&other.gain()));
             match best.filter(|class| class.gain() > 0.0) {
                 Some(class) if !self.effort.is_enough(rate, self.trials.spent() - start) => {
-                    self.add_runs(class, class.runs().div_ceil(4), has_background)?;
+                    self.add_runs(class, class.runs().div_ceil(RUNS_PER_ADDED_RUN), has_background)?;
                 }
                 _ => return Ok(rate),
             }

@@ -25,6 +25,8 @@ const LENGTHS_FOR_MEAN: u32 = 16;
 const CLEARLY_HARMLESS: f64 = 0.7;
 /// Up to this many times the longest harmless length, the effect changes fast.
 const NEARLY_HARMLESS: f64 = 3.0;
+/// No class ends below this share of an interval. Shorter faults hit at most one heartbeat, and rarely.
+const SHORTEST_CLASS: f64 = 0.25;
 /// The last class begins where this share of the harmful faults is longer.
 const SHARE_IN_TAIL: f64 = 0.001;
 
@@ -223,8 +225,16 @@ impl FaultSampler<'_> {
     }
 
     /// The classes of all faults that recur, except those at the positions `counted`.
-    pub(super) fn fault_classes(&mut self, counted: &[usize]) -> Result<Vec<FaultClass>, Error> {
-        let (scenario, mut classes) = (self.scenario, Vec::new());
+    ///
+    /// Faults are left out if they would add less than `negligible`, even with a false positive for each node. The second
+    /// result is that rate for all of them.
+    pub(super) fn fault_classes(
+        &mut self,
+        counted: &[usize],
+        negligible: f64,
+    ) -> Result<(Vec<FaultClass>, f64), Error> {
+        let (scenario, mut classes, mut left_out) = (self.scenario, Vec::new(), 0.0);
+        let nodes = f64::from(scenario.cluster().nodes());
         for (position, fault) in
             scenario.faults.iter().enumerate().filter(|(position, _)| !counted.contains(position))
         {
@@ -234,11 +244,20 @@ impl FaultSampler<'_> {
             let streams = RandomStreams::new(scenario.seed, 0);
             let Some(recurrence) = fault.recurrence(scenario.cluster(), streams) else { continue };
             for exposure in Exposure::by_role(&recurrence.effect, &recurrence.targets, scenario) {
-                let exposure = self.position_of(exposure);
-                classes.extend(self.length_classes(position, &recurrence, exposure)?);
+                let at_most = nodes * exposure.count() as f64 / recurrence.period.seconds();
+                if at_most < negligible && !exposure.harms_repeatedly() {
+                    left_out += at_most;
+                } else {
+                    let exposure = self.position_of(exposure);
+                    classes.extend(self.length_classes(position, &recurrence, exposure)?);
+                }
             }
         }
-        Ok(classes)
+        left_out += classes
+            .extract_if(.., |class| nodes * class.rate < negligible)
+            .map(|class| nodes * class.rate)
+            .sum::<f64>();
+        Ok((classes, left_out))
     }
 
     fn position_of(&mut self, exposure: Exposure) -> usize {
@@ -257,8 +276,11 @@ impl FaultSampler<'_> {
         let (survived, longest) = (self.survived(exposure)?, self.longest_trial());
         let lengths = &recurrence.lengths;
         let rate = self.exposures[exposure].count() as f64 / recurrence.period.seconds();
-        let edges =
-            edges(lengths, survived, MinMax { min: self.scenario.time_scale().gap / 4.0, max: longest });
+        let edges = edges(
+            lengths,
+            survived,
+            MinMax { min: self.scenario.time_scale().gap * SHORTEST_CLASS, max: longest },
+        );
         let class = |ends: &[f64]| {
             let range = MinMax { min: ends[0], max: ends[1] };
             let parts =
@@ -324,7 +346,7 @@ impl FaultSampler<'_> {
 }
 
 /// The lengths between the classes. Just above what is `survived`, the effect changes most, so the classes are narrow.
-/// The last class has the whole tail.
+/// Their ends are powers of the square root of 2 there, and grow fourfold later. The last class has the whole tail.
 fn edges(lengths: &LatencyDistribution, survived: f64, simulated: MinMax) -> Vec<f64> {
     let first = survived.clamp(simulated.min, simulated.max);
     let mut edges = vec![0.0, CLEARLY_HARMLESS * first.min(survived), first.min(survived)];
@@ -360,6 +382,8 @@ fn pieces_within(lengths: &LatencyDistribution, range: MinMax, longest: f64) -> 
 
 /// The quantile at this level of the lengths within a range.
 fn length_within(lengths: &LatencyDistribution, range: MinMax, level: f64) -> f64 {
+    /// A smaller tail cannot be subtracted from 1.
+    const SMALLEST_TAIL: f64 = 1e-15;
     let tail = lengths.tail(range.min) - level * share_within(lengths, range);
-    lengths.quantile(1.0 - tail.max(1e-15)).min(range.max).max(range.min)
+    lengths.quantile(1.0 - tail.max(SMALLEST_TAIL)).min(range.max).max(range.min)
 }

@@ -8,6 +8,11 @@ use crate::engine::protocol::{FaultEffect, FaultTarget};
 use crate::model::logs::ReplayKind;
 use crate::model::scenario::Scenario;
 
+/// If one of this many members has a fault, the others hardly lack its votes and the news that it would pass on.
+const MEMBERS_PER_TARGET: usize = 16;
+/// More faults at once could set off a limit on verdicts.
+const MAX_TARGETS: usize = 8;
+
 /// An effect, and the targets that it can have. These have the same role, and are equally likely.
 #[derive(Clone)]
 pub(super) struct Exposure {
@@ -90,7 +95,11 @@ impl Exposure {
 
     /// How many targets can have a fault at the same time, and hardly change whether another one survives its own.
     pub(super) fn independent_targets(&self) -> usize {
-        if self.role == Some(NodeRole::Member) { (self.count() / 16).clamp(1, 8) } else { 1 }
+        if self.role == Some(NodeRole::Member) {
+            (self.count() / MEMBERS_PER_TARGET).clamp(1, MAX_TARGETS)
+        } else {
+            1
+        }
     }
 
     /// Faults of that many targets, which are far apart. They start in different phases of an `interval`.

@@ -13,6 +13,9 @@ use crate::engine::rng::RandomStreams;
 use crate::model::faults::replay::{Replay, ReplayEvent};
 use crate::model::logs::ReplayKind;
 
+/// Events that go on for more reaction times than this are divided, so that a trial stays short.
+const LONGEST_SERIES: f64 = 8.0;
+
 /// Series of events whose worst ones are similar, and the nodes that experience them.
 #[derive(Clone)]
 pub(super) struct LogSeries {
@@ -70,7 +73,9 @@ impl FaultSampler<'_> {
             worst.expect("a series has events").clone()
         };
         let mut similar: BTreeMap<_, Vec<Vec<ReplayEvent>>> = BTreeMap::new();
-        for series in series_of(log, self.scenario.time_scale().timeout, 8.0 * self.trials.spacing.reaction) {
+        for series in
+            series_of(log, self.scenario.time_scale().timeout, LONGEST_SERIES * self.trials.spacing.reaction)
+        {
             let event = worst(&series);
             let size = libm::log2(event.length()).ceil() as i32;
             similar.entry((event.kind.word(), size, severity(&event) <= 1.0)).or_default().push(series);

@@ -1,8 +1,8 @@
 //! Finds the longest fault that causes no false positive.
 
-use super::FaultSampler;
 use super::exposure::Exposure;
 use super::trials::RunKey;
+use super::{FaultSampler, LONGEST_TRIAL};
 use crate::base::error::Error;
 use crate::base::units::numbers::round_to_two_digits;
 use crate::engine::protocol::cluster::NodeRole;
@@ -17,6 +17,19 @@ const MIN_TRIALS: usize = 4;
 
 /// Phases that trials should hit this often are missed by all of them in only 2 % of the cases.
 const EXPECTED_HITS: f64 = 4.0;
+
+/// The search begins at this share of the length that the timeout should survive, but not below this share of an interval.
+const FIRST_SHARE: f64 = 0.7;
+const SHORTEST_SHARE: f64 = 0.125;
+/// A longer fault of a member is worse, so the search can skip steps.
+const STRIDE_FOR_MEMBERS: i32 = 4;
+/// The proof of a length gets this share of the effort: there are about 4 exposures, and 8 lengths for each.
+const SHARE_OF_PROOF: f64 = 1.0 / 32.0;
+/// A proof has at least this many trials for each second of effort. With more than the maximum, the margin is below a step.
+const MIN_TRIALS_PER_SECOND: f64 = 64.0;
+const MAX_TRIALS: f64 = 256.0;
+/// A monitor with this many members has one of them in about every phase.
+const MEMBERS_FOR_ALL_PHASES: u32 = 8;
 
 fn length_at(step: i32) -> f64 {
     libm::exp2(f64::from(step) / f64::from(STEPS_TO_DOUBLE))
@@ -86,8 +99,9 @@ impl FaultSampler<'_> {
 
     /// How many trials must show that a length is harmless.
     fn trials_of_proof(&self) -> usize {
-        let affordable = self.trials.affordable(self.effort.proof / 32.0) / self.trials.spacing.reaction;
-        affordable.clamp(64.0 * self.effort.proof, 256.0) as usize
+        let affordable =
+            self.trials.affordable(SHARE_OF_PROOF * self.effort.proof) / self.trials.spacing.reaction;
+        affordable.clamp(MIN_TRIALS_PER_SECOND * self.effort.proof, MAX_TRIALS) as usize
     }
 
     /// Tries longer and longer faults. A bisection would not do: a monitor that is replaced in a long pause may do harm
@@ -95,10 +109,10 @@ impl FaultSampler<'_> {
     fn first_harmful_step(&mut self, exposure: usize) -> Result<Option<i32>, Error> {
         let (scale, reaction) = (self.scenario.time_scale(), self.trials.spacing.reaction);
         let is_member = self.exposures[exposure].role == Some(NodeRole::Member);
-        let stride = if is_member { 4 } else { 1 };
-        let mut step = step_below(0.7 * (scale.timeout - scale.gap).max(scale.gap / 8.0));
+        let stride = if is_member { STRIDE_FOR_MEMBERS } else { 1 };
+        let mut step = step_below(FIRST_SHARE * (scale.timeout - scale.gap).max(SHORTEST_SHARE * scale.gap));
         step -= step.rem_euclid(stride);
-        while length_at(step) <= 16.0 * reaction {
+        while length_at(step) <= LONGEST_TRIAL.min * reaction {
             if self.is_harmful(exposure, length_at(step), 1)? {
                 return Ok(Some(step));
             }
@@ -136,7 +150,8 @@ impl FaultSampler<'_> {
         let mut per_run = self.trials.per_run(exposure.count() / at_once).min(turns);
         let runs = if trials == 1 { 1 } else { turns.div_ceil(per_run) };
         // A fault of a monitor tries the phases of all its members at once.
-        if exposure.role.is_some_and(|role| role != NodeRole::Member) && self.scenario.cluster().members >= 8
+        if exposure.role.is_some_and(|role| role != NodeRole::Member)
+            && self.scenario.cluster().members >= MEMBERS_FOR_ALL_PHASES
         {
             per_run = 1;
         }

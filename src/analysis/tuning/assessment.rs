@@ -55,7 +55,9 @@ pub(crate) struct Risks {
 impl Risks {
     /// Whether a search should sample as few settings as it can.
     pub(crate) fn is_expensive(&self) -> bool {
-        self.cost > 10.0
+        /// Users wait for a search of a few steps that take this many seconds, but not for a dozen.
+        const SLOW: f64 = 10.0;
+        self.cost > SLOW
     }
 }
 

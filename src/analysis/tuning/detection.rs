@@ -109,6 +109,8 @@ fn needs_more_crashes(time: Bounds, goal: &DetectionGoal) -> bool {
 fn latest(mut scenario: Scenario) -> Option<f64> {
     /// With more packet loss, lost votes and reports delay the detection too often.
     const MAX_LOSS: f64 = 0.001;
+    /// "Never" leaves out one in a billion messages.
+    const ALMOST_ALL: f64 = 1.0 - 1e-9;
     // The formula knows no faults.
     if !lasting_faults(&scenario).is_empty() {
         return None;
@@ -120,7 +122,7 @@ fn latest(mut scenario: Scenario) -> Option<f64> {
         return None;
     }
     // Lost heartbeats only shorten the time. The last one, and a vote or a report, can have the longest latency.
-    let latencies = delivery.latency.quantile(1.0 - 1e-9) * if is_direct { 1.0 } else { 2.0 };
+    let latencies = delivery.latency.quantile(ALMOST_ALL) * if is_direct { 1.0 } else { 2.0 };
     (delivery.latency, delivery.loss, delivery.bursts) =
         (LatencyDistribution::constant(Span::ZERO), 0.0, None);
     scenario.faults.clear();

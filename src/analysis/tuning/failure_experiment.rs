@@ -25,6 +25,18 @@ const TOO_RARE: f64 = 100.0;
 /// heartbeats for each crash that is needed.
 const HEARTBEATS_FOR_ELECTIONS: f64 = 400.0;
 
+/// How long a failure lasts, in expected detection times. Split votes delay a new leader.
+const USUAL_LENGTH: f64 = 1.5;
+const LENGTH_WITH_ELECTION: f64 = 3.0;
+/// The rest after it, in which a node finds the leader, or the news of its return spreads.
+const REST_AFTER_ELECTION: f64 = 1.0;
+const REST_AFTER_PROBES: f64 = 0.5;
+/// Before the first failure, the first election ends, and the wrong verdicts of the start are corrected.
+const DETECTIONS_TO_SETTLE: f64 = 2.0;
+/// One in this many members fails in a round. The others must pass on news, or keep the load of a monitor up.
+const ONE_IN: u32 = 10;
+const ONE_IN_IF_INDEPENDENT: u32 = 2;
+
 /// What to simulate.
 #[derive(Clone, Copy)]
 pub(super) struct FailureExperiment {
@@ -78,7 +90,7 @@ impl FailureExperiment {
         let window = start_window(scenario, &lasting, length, runs * rounds_per_run);
         let busy = length + recovery + rounds.rest * self.expected + (window - interval);
         let every = ((busy / interval).ceil() + HEARTBEATS_BETWEEN_ROUNDS) * interval;
-        let warmup = 2.0 * self.expected + scenario.time_scale().warmup;
+        let warmup = DETECTIONS_TO_SETTLE * self.expected + scenario.time_scale().warmup;
         let duration = warmup + every * rounds_per_run as f64 - interval;
 
         let [warmup, window, every, length, duration] =
@@ -93,14 +105,19 @@ impl FailureExperiment {
     /// As many nodes fail together as can without affecting each other.
     fn rounds(self, scenario: &Scenario) -> Rounds {
         let (cluster, properties) = (scenario.cluster(), scenario.topology_properties());
-        let one_by_one = Rounds { nodes: Target::random(1), count: self.count, length: 1.5, rest: 0.0 };
+        let one_by_one =
+            Rounds { nodes: Target::random(1), count: self.count, length: USUAL_LENGTH, rest: 0.0 };
         match scenario.topology_model().detection {
             _ if properties.elects_leader => {
                 let heartbeats =
                     f64::from(cluster.members) * scenario.time_scale().heartbeats.max(MIN_HEARTBEATS);
                 let count = self.count * ((HEARTBEATS_FOR_ELECTIONS / heartbeats) as u64).max(1);
-                // Split votes delay a new leader.
-                Rounds { nodes: Target::leader(), count, length: 3.0, rest: 1.0 }
+                Rounds {
+                    nodes: Target::leader(),
+                    count,
+                    length: LENGTH_WITH_ELECTION,
+                    rest: REST_AFTER_ELECTION,
+                }
             }
             // Peers watch each other.
             DetectionModel::Observers { .. } if cluster.monitors == 0 => one_by_one,
@@ -108,9 +125,10 @@ impl FailureExperiment {
             _ if scenario.verdict.policy.is_some_and(|policy| policy.limit.is_some()) => one_by_one,
             detection => {
                 let are_independent = cluster.non_members() > 0 && properties.capacity.is_none();
-                let share = if are_independent { 2 } else { 10 };
+                let share = if are_independent { ONE_IN_IF_INDEPENDENT } else { ONE_IN };
                 let at_once = u64::from(cluster.members / share).clamp(1, self.count / RUNS_FOR_QUANTILE);
-                let rest = if matches!(detection, DetectionModel::Probes { .. }) { 0.5 } else { 0.0 };
+                let rest =
+                    if matches!(detection, DetectionModel::Probes { .. }) { REST_AFTER_PROBES } else { 0.0 };
                 Rounds {
                     nodes: Target::random(at_once as u32),
                     count: self.count.div_ceil(at_once),

@@ -11,6 +11,33 @@ use super::settings::{Setting, Settings};
 use crate::base::error::Error;
 use crate::model::scenario::Scenario;
 
+/// An interval is not simulated if its shortest timeout is this many times the goal for the detection time.
+const HOPELESS: f64 = 2.0;
+/// With this many heartbeats in a timeout, chance losses no longer matter. Then a search ends if a setting clearly misses
+/// the goals, and half the interval has not even brought its false positives down to this share.
+const PLENTY_OF_HEARTBEATS: f64 = 10.0;
+const TOO_LITTLE_PROGRESS: f64 = 0.7;
+/// Rates and detection times that differ by less than these factors can do so by chance.
+const CLEAR_FOR_RATES: f64 = 1.2;
+const CLEAR_FOR_TIMES: f64 = 1.05;
+/// The interval shrinks until the goal for the detection time holds this many heartbeats. More only cost messages.
+const MOST_HEARTBEATS: f64 = 50.0;
+/// It may shrink to this share without such a goal, and to the next one in any case.
+const SHARE_WITHOUT_GOAL: f64 = 1.0 / 8.0;
+const SHARE_IN_ANY_CASE: f64 = 1.0 / 4.0;
+/// Timeouts are tried up to the longest of these: a multiple of the goals, of the current timeout and of the interval, and the
+/// seconds that cover the usual faults of a machine.
+const TIMES_GOAL: f64 = 4.0;
+const TIMES_CURRENT: f64 = 32.0;
+const TIMES_INTERVAL: f64 = 8.0;
+const USUAL_FAULTS: f64 = 120.0;
+/// A search for a safe timeout tries at most this multiple of one that is too short.
+const LARGEST_STEP: f64 = 2.5;
+/// A rough rate is good enough if its upper limit is below this multiple of the goal. The full one is narrower.
+const ROUGH_WIDTH: f64 = 3.0;
+/// If the full rate misses the goal after all, the timeouts at these distances are tried.
+const FURTHER_TIMEOUTS: [usize; 6] = [0, 1, 2, 4, 8, 16];
+
 /// The result of a search.
 pub(crate) struct Tuning {
     pub goals: Goals,
@@ -177,8 +204,15 @@ impl<'a> Search<'a> {
             let first = intervals[0];
             intervals.retain(|interval| [first, nearest].contains(interval));
         }
+        let mut fastest_hopeless = None;
         for interval in intervals {
             let timeouts = self.timeouts(interval, choice);
+            if let Some(shortest) = timeouts.first()
+                && self.is_hopeless(shortest)?
+            {
+                fastest_hopeless = Some(shortest.clone());
+                continue;
+            }
             let best = match self.goals.detection {
                 Some(goal) if choice == Choice::Preferred => {
                     self.longest_within(&timeouts, goal.limit_with_margin())?
@@ -197,17 +231,32 @@ impl<'a> Search<'a> {
                 (lowest, self.nearest_interval) = (shortfall, Some(interval));
             }
             // Even more heartbeats do not help against faults that are longer than the timeout.
-            if heartbeats >= 10.0 && shortfall > 1.2 && shortfall > 0.7 * before {
+            if heartbeats >= PLENTY_OF_HEARTBEATS
+                && shortfall > CLEAR_FOR_RATES
+                && shortfall > TOO_LITTLE_PROGRESS * before
+            {
                 break;
             }
             before = shortfall;
         }
+        if let Some(setting) = fastest_hopeless.filter(|_| self.nearest.is_none()) {
+            let distance = self.assessor.detection(&setting)?.time.high;
+            self.note(Nearest { setting, is_too_slow: true, distance });
+        }
         Ok(None)
+    }
+
+    /// Whether a setting is far too slow. The current one shows whether crashes can be noticed before the timeout.
+    fn is_hopeless(&mut self, setting: &Setting) -> Result<bool, Error> {
+        let Some(goal) = self.goals.detection else { return Ok(false) };
+        let current = self.settings.unchanged()?;
+        let share = self.assessor.detection(&current)?.time.value / current.scenario.time_scale().timeout;
+        Ok(share.min(1.0) * setting.scenario.time_scale().timeout > HOPELESS * goal.limit.seconds())
     }
 
     /// Keeps a setting if it is clearly nearer to the goals than all earlier ones, which change less.
     fn note(&mut self, new: Nearest) {
-        let clearly = if new.is_too_slow { 1.05 } else { 1.2 };
+        let clearly = if new.is_too_slow { CLEAR_FOR_TIMES } else { CLEAR_FOR_RATES };
         let is_nearer =
             |old: &Nearest| (new.is_too_slow, clearly * new.distance) < (old.is_too_slow, old.distance);
         if self.nearest.as_ref().is_none_or(is_nearer) {
@@ -219,9 +268,11 @@ impl<'a> Search<'a> {
     fn intervals(&mut self) -> Result<Vec<Option<f64>>, Error> {
         let (settings, current) =
             (self.settings, self.settings.current.heartbeat_timing().interval.seconds());
-        let smallest_share =
-            self.goals.detection.map_or(1.0 / 8.0, |goal| goal.limit.seconds() / 50.0 / current);
-        let halves = settings.intervals.halves(smallest_share.min(1.0 / 4.0));
+        let smallest_share = self
+            .goals
+            .detection
+            .map_or(SHARE_WITHOUT_GOAL, |goal| goal.limit.seconds() / MOST_HEARTBEATS / current);
+        let halves = settings.intervals.halves(smallest_share.min(SHARE_IN_ANY_CASE));
         if self.goals.messages.is_none() {
             return Ok(halves);
         }
@@ -249,10 +300,12 @@ impl<'a> Search<'a> {
     fn timeouts(&self, interval: Option<f64>, choice: Choice) -> Vec<Setting> {
         let goals = [self.goals.detection.map(|goal| goal.limit), self.goals.survival];
         let longest_goal = goals.into_iter().flatten().max().unwrap_or_default().seconds();
-        let longest = (4.0 * longest_goal).max(32.0 * self.settings.current.time_scale().timeout).max(120.0);
+        let longest = (TIMES_GOAL * longest_goal)
+            .max(TIMES_CURRENT * self.settings.current.time_scale().timeout)
+            .max(USUAL_FAULTS);
         let is_useful = |setting: &Setting| {
             let scale = setting.scenario.time_scale();
-            scale.timeout <= longest.max(8.0 * scale.gap)
+            scale.timeout <= longest.max(TIMES_INTERVAL * scale.gap)
         };
         let mut timeouts: Vec<Setting> =
             self.settings.with_interval(interval).take_while(is_useful).collect();
@@ -266,10 +319,11 @@ impl<'a> Search<'a> {
 
     /// The last setting that detects a crash within `limit`. Each simulation corrects the guess for the next one.
     fn longest_within(&mut self, timeouts: &[Setting], limit: f64) -> Result<Option<Setting>, Error> {
+        /// Guesses mostly end the search in two steps. If they do not, a bisection is faster.
         const GUESSES: usize = 4;
         let expected = |setting: &Setting| setting.scenario.time_scale().timeout;
         // A much longer timeout only seems fast enough if living nodes are marked down already.
-        let plausible = timeouts.partition_point(|setting| expected(setting) <= 4.0 * limit);
+        let plausible = timeouts.partition_point(|setting| expected(setting) <= TIMES_GOAL * limit);
         let (mut open, mut correction) = (0..plausible.max(1).min(timeouts.len()), 1.0);
         for attempt in 0.. {
             if open.is_empty() {
@@ -302,17 +356,16 @@ impl<'a> Search<'a> {
         let mut open = first.min(timeouts.len().saturating_sub(1))..timeouts.len();
         while !open.is_empty() {
             // Long timeouts take long to simulate, so the search works its way up.
-            let near =
-                timeouts.partition_point(|setting| timeout(setting) <= 2.5 * timeout(&timeouts[open.start]));
+            let near = timeouts
+                .partition_point(|setting| timeout(setting) <= LARGEST_STEP * timeout(&timeouts[open.start]));
             let next = open.start.midpoint(open.end).min(near).max(open.start);
             let shortfall = self.assessor.shortfall(&timeouts[next])?;
-            let seems_safe =
-                shortfall.value <= 1.0 && shortfall.high < 3.0 && self.assessor.is_cheap(&timeouts[next])?;
+            let seems_safe = shortfall.value <= 1.0
+                && shortfall.high < ROUGH_WIDTH
+                && self.assessor.is_cheap(&timeouts[next])?;
             open = if seems_safe { open.start..next } else { next + 1..open.end };
         }
-        for setting in
-            [0, 1, 2, 4, 8, 16].into_iter().filter_map(|further| timeouts.get(open.start + further))
-        {
+        for setting in FURTHER_TIMEOUTS.into_iter().filter_map(|further| timeouts.get(open.start + further)) {
             if self.assessor.is_safe(setting)? {
                 return Ok(Some(setting.clone()));
             }

@@ -80,6 +80,8 @@ fn cells(candidate: &Candidate, goals: &Goals, all_limits: bool) -> Vec<String> 
     };
     let decides = (rate.value..=rate.high).contains(&goals.rate_or_default().limit);
     let false_positives = match [rate.value, rate.high].map(|rate| rate_text(goals, rate)) {
+        // Nodes that are out of service have no false positives.
+        _ if !candidate.baseline.works() && rate.value == 0.0 => "unknown".to_owned(),
         [value, high] if value == high => value,
         [value, high] if is_only_limit(rate) && (decides || rate.low == 0.0) || value.starts_with('<') => {
             format!("at most {high}")
