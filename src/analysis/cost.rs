@@ -202,8 +202,12 @@ fn cost_of_member(scenario: &Scenario) -> Cost {
 fn fast_path_saving(scenario: &Scenario, messages_per_round: f64) -> f64 {
     /// What an interruption of the fast path costs, in rounds of the event queue.
     const COST_OF_LOSS: f64 = 5.0;
+    /// It is of little use unless this share of the exchanges ends before the next one.
+    const USUAL_LATENCIES: f64 = 0.99;
     let has_exchanges = scenario.topology_properties().has_exchanges && scenario.restart_policy().is_none();
-    if !has_exchanges || !scenario.network.to_network().is_stable() {
+    let round_trip = 2.0 * scenario.network.default.latency.quantile(USUAL_LATENCIES);
+    let overlaps = round_trip > scenario.heartbeat_timing().interval.seconds();
+    if !has_exchanges || overlaps || !scenario.network.to_network().is_stable() {
         return 0.0;
     }
     (FULL_SAVING - COST_OF_LOSS * scenario.network.default.loss * messages_per_round).max(0.0)

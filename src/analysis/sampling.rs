@@ -205,7 +205,7 @@ impl<'a> FaultSampler<'a> {
         frequent: &[usize],
         classes: &[FaultClass],
     ) -> Result<FaultClass, Error> {
-        let mut length = self.affordable_within(ORDINARY_LENGTH);
+        let mut length = self.ordinary_length();
         loop {
             let mut ordinary = self.ordinary_class(frequent, classes, length);
             self.add_runs(&mut ordinary, FIRST_ORDINARY_RUNS, false)?;
@@ -292,14 +292,16 @@ impl<'a> FaultSampler<'a> {
 
     /// The longest fault that is simulated.
     fn longest_trial(&self) -> f64 {
-        self.affordable_within(LONGEST_TRIAL)
+        self.within(LONGEST_TRIAL, self.trials.affordable_in_fault(SHARE_OF_RUN * self.effort.usual))
     }
 
-    fn affordable_within(&self, reactions: MinMax) -> f64 {
-        let reaction = self.trials.spacing.reaction;
-        self.trials
-            .affordable(SHARE_OF_RUN * self.effort.usual)
-            .clamp(reactions.min * reaction, reactions.max * reaction)
+    /// The length of a stretch of ordinary time.
+    fn ordinary_length(&self) -> f64 {
+        self.within(ORDINARY_LENGTH, self.trials.affordable(SHARE_OF_RUN * self.effort.usual))
+    }
+
+    fn within(&self, reactions: MinMax, time: f64) -> f64 {
+        time.clamp(reactions.min * self.trials.spacing.reaction, reactions.max * self.trials.spacing.reaction)
     }
 
     /// The estimated CPU time so far, in seconds.

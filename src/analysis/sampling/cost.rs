@@ -1,6 +1,6 @@
 //! Estimates the time and the memory of fault sampling before it starts.
 
-use super::{Effort, FIRST_ORDINARY_RUNS, FaultSampler, ORDINARY_LENGTH};
+use super::{Effort, FIRST_ORDINARY_RUNS, FaultSampler};
 use crate::analysis::cost::RunCost;
 use crate::base::units::time::Span;
 use crate::engine::control::RunControl;
@@ -31,10 +31,7 @@ impl SamplingCost {
         let (spacing, frequent) = (sampler.trials.spacing, sampler.frequent_faults());
         let ordinary = sampler.ordinary_time(&frequent, &[]);
         // A stretch begins within a period of the frequent faults, and its length is rounded up to one.
-        let stretch = spacing.warmup
-            + spacing.reaction
-            + sampler.affordable_within(ORDINARY_LENGTH)
-            + 2.0 * ordinary.period();
+        let stretch = spacing.warmup + spacing.reaction + sampler.ordinary_length() + 2.0 * ordinary.period();
         let recurring = scenario.faults.iter().filter(|fault| fault.period().is_some()).count();
         let per_fault = RUNS_PER_FAULT * spacing.warmup + REACTIONS_PER_FAULT * spacing.reaction;
         let trials = (recurring - frequent.len()) as f64 * per_fault;

@@ -32,8 +32,8 @@ const NODES_PER_TRIAL: usize = 8;
 const START_COST: f64 = 1e-6;
 /// The rest of the start of a run takes as long as this many nodes.
 const NODES_TO_START_RUN: u32 = 20;
-/// The CPU time that it takes to begin and to end a fault.
-const FAULT_COST: f64 = 2e-6;
+/// The CPU time that it takes to begin and to end a fault at a node.
+const FAULT_COST: f64 = 1e-6;
 /// The CPU time of a message beyond the usual ones. Above all these are suspicions that SWIM spreads.
 const EXTRA_MESSAGE_COST: f64 = 1e-6;
 /// Events take this many times longer with bad luck: latencies take longer to draw, and nodes are suspected.
@@ -210,7 +210,12 @@ impl<'a> Trials<'a> {
 
     /// The simulated time that takes about this CPU time. It is rounded, so that similar timeouts have the same.
     pub(super) fn affordable(&self, cpu_seconds: f64) -> f64 {
-        libm::exp2(libm::log2(cpu_seconds / self.cost).round())
+        nearest_power_of_two(cpu_seconds / self.cost)
+    }
+
+    /// The same during a fault, which may keep all messages off the fast path.
+    pub(super) fn affordable_in_fault(&self, cpu_seconds: f64) -> f64 {
+        nearest_power_of_two(cpu_seconds / self.plain_cost)
     }
 
     /// The estimated CPU time of a simulated second with bad luck, in which this many faults begin.
@@ -326,8 +331,9 @@ impl<'a> Trials<'a> {
         schedule: &Schedule<'_>,
     ) -> Result<Observation, Error> {
         let per_second = if schedule.luck.is_some() { self.cost_with_bad_luck(0.0) } else { self.cost };
+        let events = schedule.trials.iter().flat_map(|(_, trial)| trial.iter()).chain(schedule.background);
         let cost = per_second * schedule.end
-            + FAULT_COST * schedule.background.len() as f64
+            + events.map(|event| self.cost_of(event)).sum::<f64>()
             + START_COST * f64::from(self.scenario().cluster().nodes() + NODES_TO_START_RUN);
         let observation = match self.known.get(&key.with(variant)) {
             Some(known) => known[self.scenarios.len() - 1],
@@ -336,6 +342,12 @@ impl<'a> Trials<'a> {
         let extra_messages = observation.messages - self.usual_messages * (schedule.end - schedule.warmup);
         self.spent += cost + EXTRA_MESSAGE_COST * extra_messages.max(0.0);
         Ok(observation)
+    }
+
+    /// A fault of the network interrupts the fast path of all nodes.
+    fn cost_of(&self, event: &TrialEvent) -> f64 {
+        let nodes = if event.target == FaultTarget::Network { self.scenario().cluster().nodes() } else { 1 };
+        FAULT_COST * f64::from(nodes)
     }
 
     fn observe_anew(
@@ -409,4 +421,8 @@ fn share_with_faults(record: &RunRecord) -> f64 {
     let with_faults: f64 = [Cause::Partition, Cause::Pause, Cause::ObserverPause].map(by_cause).iter().sum();
     let first_hand = record.outcome.wrong_opinions_total() as f64 - by_cause(Cause::ReportedByOther);
     with_faults / first_hand.max(1.0)
+}
+
+fn nearest_power_of_two(value: f64) -> f64 {
+    libm::exp2(libm::log2(value).round())
 }

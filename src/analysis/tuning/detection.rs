@@ -4,6 +4,7 @@ use super::assessment::Evaluator;
 use super::failure_experiment::{FailureExperiment, lasting_faults};
 use super::goals::DetectionGoal;
 use super::settings::{Setting, Settings};
+use crate::analysis::cost::RunCost;
 use crate::analysis::theory::Prediction;
 use crate::base::error::Error;
 use crate::base::statistics::{self, Bounds, observations_to_bound};
@@ -24,6 +25,8 @@ const HEARTBEATS_TO_SPREAD: f64 = 5.0;
 const LONGER_FAILURES: f64 = 8.0;
 /// This many times the crashes halve the width of an interval.
 const MORE_CRASHES: u64 = 4;
+/// They are multiplied again as long as they have taken less than this many seconds. A heavy tail of the latency needs thousands.
+const CHEAP: f64 = 0.2;
 /// An interval that is narrower than this factor is not worth more crashes.
 const NARROW: f64 = 1.03;
 
@@ -86,16 +89,21 @@ fn simulate_failures(
     };
     let scale = scenario.time_scale();
     let expected = scale.longest_timeout + HEARTBEATS_TO_SPREAD * scale.gap;
-    let experiment = FailureExperiment { failure, count, expected, statistic: goal.statistic };
-    let detection = simulate(experiment)?;
+    let mut experiment = FailureExperiment { failure, count, expected, statistic: goal.statistic };
+    let mut detection = simulate(experiment)?;
     if detection.undetected > 0.0 && detection.time.high.is_infinite() {
         // The nodes may only have restarted too soon.
-        simulate(FailureExperiment { expected: LONGER_FAILURES * expected, ..experiment })
-    } else if needs_more_crashes(detection.time, goal) {
-        simulate(FailureExperiment { count: MORE_CRASHES * count, ..experiment })
-    } else {
-        Ok(detection)
+        experiment.expected *= LONGER_FAILURES;
+        detection = simulate(experiment)?;
     }
+    let mut is_affordable = true;
+    while is_affordable && needs_more_crashes(detection.time, goal) {
+        experiment.count *= MORE_CRASHES;
+        detection = simulate(experiment)?;
+        let simulated = experiment.in_scenario(scenario);
+        is_affordable = RunCost::of(&simulated).seconds(simulated.replications, 1) < CHEAP;
+    }
+    Ok(detection)
 }
 
 /// Whether only a wide interval keeps a setting from meeting the goal. With few crashes, the slowest one is the upper limit.
