@@ -2,10 +2,13 @@
 
 use super::claim::{ClaimTopic, Observable, PredictedValue, TheoryClaim, ValueUnit};
 use super::heartbeat_gap::HeartbeatGap;
+use super::latency_range;
 use crate::base::units::numbers::{format_number, format_seconds};
 use crate::model::metrics::Metric;
 use crate::model::scenario::Scenario;
-use crate::model::topologies::{EventTraffic, Initiator, IntervalMode, TrafficPattern};
+use crate::model::topologies::{
+    DetectionModel, EventTraffic, Initiator, IntervalMode, TopologyConfig, TrafficPattern,
+};
 
 /// The claim about messages per second. `up_share` is the mean share of members that are up.
 pub(super) fn messages_per_second(scenario: &Scenario, up_share: f64) -> TheoryClaim {
@@ -83,7 +86,27 @@ fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
     if sends_replies && depends_on_link {
         return Some("the number of replies depends on the link and the queue".to_owned());
     }
+    if sends_replies && scenario.has_handshakes() && latency_range(scenario).max > latency_range(scenario).min
+    {
+        return Some("a slow handshake can outlast its request".to_owned());
+    }
+    if sends_replies && network.has_tcp() && network.can_lose_messages() {
+        return Some("a request that is sent again can come too late for a reply".to_owned());
+    }
+    let is_pair = matches!(scenario.topology_model().detection, DetectionModel::Probes { others: 1, .. });
+    if is_pair && !scenario.faults.is_empty() {
+        return Some("a member that is left alone probes nobody".to_owned());
+    }
+    if matches!(traffic.on_events, EventTraffic::Fewer(_)) && network.can_lose_messages() {
+        return Some("wrong opinions change whom a member contacts".to_owned());
+    }
     let cluster = scenario.cluster();
+    if matches!(scenario.topology, TopologyConfig::Pairs(_))
+        && cluster.members % 2 == 1
+        && !scenario.faults.is_empty()
+    {
+        return Some("a fault may or may not hit the node without a partner".to_owned());
+    }
     let observers_send = sends_replies || traffic.observer_initiated > 0.0;
     scenario.faults.iter().find_map(|fault| match fault.is_crash() {
         false => Some(format!("a fault of kind {} may change the number of messages", fault.kind())),

@@ -92,8 +92,14 @@ impl Observer<'_> {
         let is_planned = |fault: &FaultConfig| fault.crash_profile().start_window.seconds() < self.gap.mean;
         if scenario.topology_properties().capacity.is_some() {
             Some("heartbeats wait in a queue")
-        } else if detector.learns() && (varies || !self.gap.is_interval) {
+        } else if detector.learns()
+            && (varies
+                || !self.gap.is_interval
+                || scenario.detector.timestamp == HeartbeatTimestamp::NextScan)
+        {
             Some("the detector learns its timeout from the heartbeats")
+        } else if detector.starts_with_other_interval(scenario.heartbeat_timing().interval) {
+            Some("the detector still has to unlearn its first estimate")
         } else if scenario.has_handshakes() && (varies || !detector.counts_probes()) {
             Some("a handshake delays each message")
         } else if probe_timeout.is_some_and(|timeout| trips * max_latency > timeout.seconds()) {

@@ -48,6 +48,11 @@ pub(crate) trait Advice: DynDetector {
         false
     }
 
+    /// Whether it first expects heartbeats at another interval than this one.
+    fn starts_with_other_interval(&self, _interval: Span) -> bool {
+        false
+    }
+
     /// How long it takes until its timeout has settled, if it learns.
     fn time_to_learn(&self, interval: Span) -> Span {
         /// From this many heartbeats, a standard deviation is known within a tenth.

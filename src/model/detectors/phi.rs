@@ -209,6 +209,10 @@ impl Advice for Phi {
         true
     }
 
+    fn starts_with_other_interval(&self, interval: Span) -> bool {
+        self.first_estimate != interval
+    }
+
     /// The timeout after a long time without faults. Each interval is a random number of heartbeat intervals
     /// (because of losses) plus the difference of two latencies.
     fn time_to_suspicion(&self, steady: &SteadyHeartbeats) -> Option<SilenceBeforeSuspicion> {
