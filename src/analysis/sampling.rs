@@ -49,10 +49,10 @@ const MINOR_SHARE: f64 = 0.03;
 const MAIN_SHARE: f64 = 0.1;
 /// A count is precise to a third from this many false positives on. An extrapolation hardly is.
 const WORTH_COUNTING: f64 = 40.0;
+/// For a detector that learns, it can be far too high. A count without any of this many false positives shows that.
+const WORTH_REFUTING: f64 = 4.0;
 /// An extrapolation may take this share of the time that the classes took.
 const SHARE_OF_EXTRAPOLATION: f64 = 0.5;
-/// It may take this many times longer if it can be most of the rate.
-const EFFORT_IF_DECISIVE: f64 = 3.0;
 /// The runs of the first look at the ordinary time, and at a class of faults. A variance needs two.
 const FIRST_ORDINARY_RUNS: usize = 8;
 const FIRST_FAULT_RUNS: usize = 2;
@@ -72,7 +72,7 @@ const LOSSES_IN_A_ROW: &str = "lost or late heartbeats in a row";
 pub(crate) struct Effort {
     /// The seconds of CPU time that are spent for the usual precision.
     pub usual: f64,
-    /// Those that are spent for the least precision.
+    /// The most that are spent for the least precision, or to decide a goal.
     pub at_most: f64,
     /// A rate that should lie outside of the interval.
     pub limit: Option<f64>,
@@ -84,8 +84,8 @@ impl Effort {
     /// The frequencies of faults are known far less precisely than this, so more would only cost time.
     const USUAL_PRECISION: f64 = 0.1;
     const LEAST_PRECISION: f64 = 0.15;
-    /// If this share of the most effort has shown no false positive, the rest would show too few for a rate.
-    const SHARE_FOR_LIMIT: f64 = 0.25;
+    /// A rate that needs more than the usual effort gets this many times as much.
+    const EXTENSION: f64 = 3.0;
 
     /// For an answer.
     pub(crate) const FULL: Effort = Effort { usual: 0.5, at_most: 5.0, limit: None, proof: 0.5 };
@@ -94,19 +94,21 @@ impl Effort {
     /// For a remark that shows no interval.
     pub(crate) const VALUE_ONLY: Effort = Effort { proof: 0.0, ..Effort::ROUGH };
 
-    fn is_enough(&self, rate: Bounds, spent: f64) -> bool {
+    /// The seconds for the least precision, if the first runs took `first_look`. Cheap runs that are not precise by then
+    /// count something rare, and ten times as many would not be worth the wait.
+    fn extended(&self, first_look: f64) -> f64 {
+        (Effort::EXTENSION * self.usual.max(first_look)).min(self.at_most)
+    }
+
+    fn is_enough(&self, rate: Bounds, spent: f64, first_look: f64) -> bool {
         let is_within =
             |share: f64| (rate.high - rate.value).max(rate.value - rate.low) <= share * rate.value;
         let is_decided = self.limit.is_none_or(|limit| !(rate.low..=rate.high).contains(&limit));
         if spent < self.usual {
             is_decided && (is_within(Effort::USUAL_PRECISION) || rate.high < ONCE_A_CENTURY)
         } else {
-            let is_only_limit =
-                rate.value == 0.0 && is_decided && spent >= Effort::SHARE_FOR_LIMIT * self.at_most;
-            is_within(Effort::LEAST_PRECISION)
-                || is_only_limit
-                || rate.high < ONCE_A_YEAR
-                || spent >= self.at_most
+            let most = if is_decided { self.extended(first_look) } else { self.at_most };
+            is_within(Effort::LEAST_PRECISION) || rate.high < ONCE_A_YEAR || spent >= most
         }
     }
 }
@@ -224,12 +226,14 @@ impl<'a> FaultSampler<'a> {
         classes: &[FaultClass],
     ) -> Result<Option<Extrapolated>, Error> {
         let by_faults: f64 = classes.iter().map(|class| class.samples().value()).sum();
-        let countable = WORTH_COUNTING / self.trials.affordable(self.effort.at_most);
+        let learns = self.scenario.detector.kind.implementation().learns();
+        let countable = if learns { WORTH_REFUTING } else { WORTH_COUNTING }
+            / self.trials.affordable(self.effort.extended(0.0));
         let negligible = (MINOR_SHARE * by_faults).max(self.lowest_limit());
         // In a large cluster, the fewest runs of the classes have taken longer than the usual effort.
         let usual = self.effort.usual.max(SHARE_OF_EXTRAPOLATION * self.trials.spent());
-        let at_most = (EFFORT_IF_DECISIVE * usual).min(self.effort.at_most).max(usual);
-        let aim = Aim { negligible, decisive: by_faults, usual, at_most };
+        let at_most = self.effort.extended(usual).max(usual);
+        let aim = Aim { negligible, decisive: by_faults, countable, usual, at_most };
         let time = self.ordinary_time(frequent, classes);
         let extrapolated = extrapolate(self.scenario, &time, aim, self.trials.control())?;
         self.trials.add_spent(extrapolated.as_ref().map_or(0.0, |rate| rate.cost));
@@ -311,13 +315,13 @@ impl<'a> FaultSampler<'a> {
 
     /// Adds runs where they narrow the interval most for their cost, until it is narrow enough.
     fn refine(&mut self, classes: &mut [FaultClass], has_background: bool) -> Result<Bounds, Error> {
-        let start = self.trials.spent();
+        let (start, first_look) = (self.trials.spent(), classes.iter().map(FaultClass::cost).sum());
         loop {
             let samples: Vec<WeightedSamples<'_>> = classes.iter().map(FaultClass::samples).collect();
             let rate = statistics::weighted_sum(&samples);
             let best = classes.iter_mut().max_by(|one, other| one.gain().total_cmp(&other.gain()));
             match best.filter(|class| class.gain() > 0.0) {
-                Some(class) if !self.effort.is_enough(rate, self.trials.spent() - start) => {
+                Some(class) if !self.effort.is_enough(rate, self.trials.spent() - start, first_look) => {
                     self.add_runs(class, class.runs().div_ceil(RUNS_PER_ADDED_RUN), has_background)?;
                 }
                 _ => return Ok(rate),

@@ -97,6 +97,11 @@ impl FaultClass {
         self.results.means.len()
     }
 
+    /// The estimated CPU time of its runs.
+    pub(super) fn cost(&self) -> f64 {
+        self.results.cost
+    }
+
     pub(super) fn has_effect(&self) -> bool {
         self.results.means.iter().any(|mean| *mean != 0.0)
     }

@@ -58,6 +58,8 @@ pub(super) struct Aim {
     /// An upper limit below this rate changes nothing, and one above the next is worth more effort.
     pub negligible: f64,
     pub decisive: f64,
+    /// A higher rate will be counted instead.
+    pub countable: f64,
     /// The CPU time that is usually spent, and that for a decisive rate.
     pub usual: f64,
     pub at_most: f64,
@@ -65,8 +67,8 @@ pub(super) struct Aim {
 
 impl Aim {
     fn is_reached(&self, rate: Bounds, cpu_time: f64) -> bool {
-        rate.high < self.negligible
-            || cpu_time > if rate.high < self.decisive { self.usual } else { self.at_most }
+        let is_decisive = rate.high >= self.decisive && rate.value < self.countable;
+        rate.high < self.negligible || cpu_time > if is_decisive { self.at_most } else { self.usual }
     }
 }
 
