@@ -6,7 +6,10 @@
 mod generator;
 mod invariants;
 mod keys;
+mod promises;
+mod rates;
 mod shortcuts;
+mod theory;
 
 use std::fs;
 use std::ops::Range;
@@ -20,17 +23,27 @@ const FEW: Range<u64> = 0..200;
 const MANY: Range<u64> = 200..20_000;
 
 /// Runs a check for the scenario of each seed, and returns its results. The check fails with a panic.
-fn for_each_scenario<T>(usual: Range<u64>, check: impl Fn(&Generated) -> T) -> Vec<T> {
+fn for_each_scenario<T>(
+    usual: Range<u64>,
+    generate: fn(u64) -> Generated,
+    check: impl Fn(&Generated) -> T,
+) -> Vec<T> {
     let (mut results, mut failures) = (Vec::new(), Vec::new());
     for seed in chosen_seeds().unwrap_or(usual) {
-        let generated = Generated::new(seed);
+        let generated = generate(seed);
+        // It is written first, because a run that never ends reports nothing.
+        let name = format!(
+            "generated-{seed}-{}.toml",
+            std::thread::current().name().unwrap_or_default().replace("::", "-")
+        );
+        let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
+        fs::write(&file, generated.text()).expect("the file can be written");
         match catch_unwind(AssertUnwindSafe(|| check(&generated))) {
-            Ok(result) => results.push(result),
-            Err(_) => {
-                let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("generated-{seed}.toml"));
-                fs::write(&file, generated.text()).expect("the file can be written");
-                failures.push(format!("seed {seed}: {}", file.display()));
+            Ok(result) => {
+                fs::remove_file(file).expect("the file can be removed");
+                results.push(result);
             }
+            Err(_) => failures.push(format!("seed {seed}: {}", file.display())),
         }
     }
     assert!(failures.is_empty(), "these scenarios fail, for the reasons above:\n{}", failures.join("\n"));

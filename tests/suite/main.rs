@@ -2,7 +2,6 @@
 
 mod bad_input;
 mod causes;
-mod choices;
 mod clients;
 mod command_line;
 #[cfg(unix)]

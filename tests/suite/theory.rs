@@ -1,56 +1,6 @@
-//! `hbsim explain --run`: no claim of theory disagrees with the simulation.
+//! `hbsim explain --run`: no claim of theory disagrees with the simulation. `generated` tries random scenarios.
 
-use std::ops::Range;
-
-use crate::choices::Choices;
 use crate::program::hbsim_with_input;
-
-const HEARTBEATS: [&str; 11] = [
-    "kind = 'centralized'",
-    "kind = 'centralized', jitter = [-0.2, 0.2]",
-    "kind = 'centralized', acknowledge = true",
-    "kind = 'centralized', watch_monitors = true",
-    "kind = 'centralized', monitors = 2",
-    "kind = 'centralized', monitors = 3, quorum = 2",
-    "kind = 'centralized', monitors = 2, redundancy = 'standby'",
-    "kind = 'peers'",
-    "kind = 'peers', observers = 'all', quorum = 2",
-    "kind = 'pairs'",
-    "kind = 'hierarchical'",
-];
-
-const OTHER_TOPOLOGIES: [&str; 6] = [
-    "kind = 'pull'",
-    "kind = 'pull', schedule = 'fixed-delay'",
-    "kind = 'pull', watch_monitors = true",
-    "kind = 'peers', direction = 'pull'",
-    "kind = 'gossip'",
-    "kind = 'swim'",
-];
-
-/// Only the first two are valid for probes.
-const DETECTORS: [&str; 5] = [
-    "kind = 'timeout', timeout = '2700ms'",
-    "kind = 'misses', misses = 2",
-    "kind = 'timeout', timeout = '1500ms', timestamp = 'sent'",
-    "kind = 'misses', count_by = 'ticks'",
-    "kind = 'misses', count_by = 'ticks', misses = 2, margin = '300ms', at_deadline = 'late'",
-];
-
-const CHECKS: [&str; 5] = [
-    "'timer'",
-    "'timer'",
-    "{ every = '700ms' }",
-    "{ every = '1s', phase = 'aligned' }",
-    "{ bucket = '1500ms' }",
-];
-
-const LATENCIES: [&str; 4] = [
-    "kind = 'constant', value = '1ms'",
-    "kind = 'constant', value = '100ms'",
-    "kind = 'uniform', min = '10ms', max = '300ms'",
-    "kind = 'exponential', mean = '1s'",
-];
 
 /// A scenario with an interval of one second, in which `crashing` nodes crash.
 fn scenario(seed: u64, [topology, detector, latency, loss, crashing]: [&str; 5]) -> String {
@@ -64,19 +14,8 @@ fn scenario(seed: u64, [topology, detector, latency, loss, crashing]: [&str; 5])
     )
 }
 
-fn random_scenario(seed: u64) -> String {
-    let mut choices = Choices::new(seed);
-    let (topology, detector) = match choices.happens(0.7) {
-        true => (choices.pick(&HEARTBEATS), choices.pick(&DETECTORS)),
-        false => (choices.pick(&OTHER_TOPOLOGIES), choices.pick(&DETECTORS[..2])),
-    };
-    let detector = format!("{detector}, check = {}", choices.pick(&CHECKS));
-    let (latency, loss) = (choices.pick(&LATENCIES), choices.pick(&["0", "0", "0.05", "0.2"]));
-    scenario(seed, [topology, &detector, latency, loss, choices.pick(&["n1", "random:4", "each", "all"])])
-}
-
 /// Fails if a claim disagrees. Returns the number of claims that agree.
-fn agreeing_claims(scenarios: impl IntoIterator<Item = String>) -> usize {
+pub(crate) fn agreeing_claims(scenarios: impl IntoIterator<Item = String>) -> usize {
     let (mut agreeing, mut disagreements) = (0, Vec::new());
     for text in scenarios {
         let output = hbsim_with_input(&text, &["explain", "-", "--run", "--format", "json"]);
@@ -94,25 +33,11 @@ fn agreeing_claims(scenarios: impl IntoIterator<Item = String>) -> usize {
     agreeing
 }
 
-fn check_random_scenarios(seeds: Range<u64>) {
-    let agreeing = agreeing_claims(seeds.clone().map(random_scenario));
-    assert!(agreeing > 2 * seeds.count(), "only {agreeing} claims could be decided");
-}
-
-#[test]
-fn theory_agrees_with_random_scenarios() {
-    check_random_scenarios(0..60);
-}
-
-#[test]
-#[ignore = "long: run by .ci/nightly"]
-fn theory_agrees_with_many_random_scenarios() {
-    check_random_scenarios(60..800);
-}
-
 #[test]
 fn theory_agrees_in_special_cases() {
-    let ([timeout, _, since_sent, ..], [fast, .., slow]) = (DETECTORS, LATENCIES);
+    let timeout = "kind = 'timeout', timeout = '2700ms'";
+    let since_sent = "kind = 'timeout', timeout = '1500ms', timestamp = 'sent'";
+    let (fast, slow) = ("kind = 'constant', value = '1ms'", "kind = 'exponential', mean = '1s'");
     for case in [
         // Heartbeats arrive after their own timeout.
         ["kind = 'centralized'", since_sent, slow, "0", "each"],

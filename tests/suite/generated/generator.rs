@@ -218,6 +218,30 @@ const WORDS: &[(&str, &[&str])] = &[
     ("PHASE", &["<'random'|'aligned'|'300ms'>"]),
 ];
 
+/// The timings of faults that have a rate. A rare one is sampled, and a frequent one is counted.
+const LASTING_TIMINGS: &[&str] = &[
+    "mtbf = <'1m'|'10m'|'2h'|'1d'>, for = <'100ms'|'900ms'|'2s'|'7s'|'25s'>",
+    "mtbf = <'30s'|'10m'|'10m'|'2h'>, for = <{ kind = 'exponential', mean = '700ms' }\
+     |{ kind = 'uniform', min = '300ms', max = '1400ms' }|{ kind = 'log-normal', median = '500ms', p99 = '10s' }>",
+    "<every = '35s'|at = { between = ['0s', '70s'] }, every = '70s'>, for = <'900ms'|'2s'|'7s'>",
+];
+
+/// Settings with which false positives are too rare for a few runs, and networks that cause some.
+const FOR_LONG_TERM: &[&str] = &[
+    "detector.timeout = <'4500ms'|'6500ms'>",
+    "detector.misses = <4|6>",
+    "detector.acceptable_pause = '3s'",
+    "network.loss = <0.002|0.02|0.05|0.1>",
+    "network.bursts = { good_to_bad = <0.0001|0.002>, bad_to_good = <0.3|0.6> }",
+    "conditions = <'rack'|'zone'|'busy'|'wan'>",
+    "faults = [{ <kind = 'clock', drift = -300000|kind = 'clock', drift = 200000|kind = 'slow', added_delay = '20ms'\
+     |kind = 'degrade', loss = 0.05|kind = 'degrade', latency_factor = 8>, nodes = NODES, at = '0s' }]",
+];
+const CHANCE_FOR_LONG_TERM: f64 = 0.3;
+const MAX_LASTING_FAULTS: u32 = 3;
+/// The lower streams choose other detectors.
+const LONG_TERM_STREAM: u64 = 1000;
+
 /// How likely a setting is tried. Some scenarios are nearly plain, so that rare features do not hide the common ones.
 const CHANCES: [f64; 3] = [0.08, 0.2, 0.35];
 const MAX_FAULTS: u32 = 6;
@@ -246,9 +270,58 @@ impl Generated {
         generated
     }
 
+    /// A scenario whose faults all recur or last, so that its false positives have a rate. Many of these rates are low.
+    pub(crate) fn for_long_term(seed: u64) -> Generated {
+        let mut generated =
+            Generated::new(seed).changed(&["faults", "conditions"], "").expect("it needs no faults");
+        let mut choices = Choices::new(seed, LONG_TERM_STREAM);
+        choices.add_some(&mut generated, FOR_LONG_TERM, CHANCE_FOR_LONG_TERM);
+        for _ in 0..choices.0.below(MAX_LASTING_FAULTS + 1) {
+            let fault = choices.table_with("faults = [{ FAULT }]", &[("TIMING", LASTING_TIMINGS)]);
+            // Failures at fixed times are only examples, and no part of a rate.
+            let keys = &fault["faults"][0];
+            if !matches!(keys["kind"].as_str(), Some("crash" | "hang")) || keys.get("mtbf").is_some() {
+                generated.try_to_add(fault);
+            }
+        }
+        generated
+    }
+
+    /// The same scenario with another seed and longer runs.
+    pub(crate) fn for_plain_runs(&self) -> Generated {
+        /// No other scenario has a seed from here on.
+        const OTHER_SEEDS: u64 = 1 << 32;
+        // The warm-up lets a detector learn. `percentile` changes its timeout only every five minutes.
+        let (warmup, duration) =
+            if self.text().contains("percentile") { ("25m", "1h") } else { ("150s", "20m") };
+        let keys =
+            format!("seed = {}\nwarmup = '{warmup}'\nduration = '{duration}'", self.seed() + OTHER_SEEDS);
+        self.changed(&[], &keys).expect("any scenario can be longer")
+    }
+
+    /// The same scenario with only those of its own faults that never end.
+    pub(crate) fn without_recurring_faults(&self) -> Generated {
+        let mut table = self.table.clone();
+        if let Some(Value::Array(faults)) = table.get_mut("faults") {
+            faults.retain(|fault| ["mtbf", "every", "period"].iter().all(|key| fault.get(key).is_none()));
+        }
+        Generated::read(table).expect("it needs no faults")
+    }
+
+    /// The scenario with arguments of `--set`.
+    pub(crate) fn with_settings<'a>(&self, settings: impl Iterator<Item = &'a str>) -> Scenario {
+        let mut document = Document::parse("generated.toml", &self.text()).expect("it is TOML");
+        settings.into_iter().for_each(|setting| document.set(setting).expect("it is an assignment"));
+        Scenario::read(&document, project()).expect("the settings are valid")
+    }
+
+    pub(crate) fn seed(&self) -> u64 {
+        self.table["seed"].as_integer().expect("it has one") as u64
+    }
+
     /// The same scenario with another detector, which the number selects. `None` if its topology has none.
     pub(crate) fn with_other_detector(&self, number: u64) -> Option<Generated> {
-        let mut choices = Choices::new(self.table["seed"].as_integer()? as u64, 1 + number);
+        let mut choices = Choices::new(self.seed(), 1 + number);
         let mut table = self.table.clone();
         table.remove("detector")?;
         table.remove("verdict");
@@ -323,8 +396,13 @@ impl Choices {
 
     /// Makes all choices in a setting.
     fn table(&mut self, setting: &str) -> Table {
+        self.table_with(setting, &[])
+    }
+
+    /// The same with other meanings of some words.
+    fn table_with(&mut self, setting: &str, words: &[(&str, &[&str])]) -> Table {
         let mut text = self.choose(setting);
-        while let Some((word, meanings)) = WORDS.iter().find(|(word, _)| text.contains(word)) {
+        while let Some((word, meanings)) = words.iter().chain(WORDS).find(|(word, _)| text.contains(word)) {
             let meaning = self.pick(meanings);
             text = text.replacen(word, &self.choose(meaning), 1);
         }

@@ -18,7 +18,7 @@ fn all_invariants_hold() {
     check(FEW);
 }
 
-/// A lease with a latency of zero changed hands for ever. And a write may wait for nodes that restart.
+/// Duplicates multiplied the requests for a lease without end. And a write may wait for nodes that restart.
 #[test]
 fn all_invariants_hold_where_they_once_failed() {
     for seed in [1769, 2068, 2599] {
@@ -33,7 +33,7 @@ fn all_invariants_hold_in_many_more_scenarios() {
 }
 
 fn check(seeds: Range<u64>) {
-    let were_counted = for_each_scenario(seeds, check_scenario);
+    let were_counted = for_each_scenario(seeds, Generated::new, check_scenario);
     assert!(2 * were_counted.iter().filter(|was_counted| **was_counted).count() >= were_counted.len());
 }
 

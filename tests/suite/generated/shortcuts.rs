@@ -43,7 +43,7 @@ struct Work {
 }
 
 fn compare_exact_shortcuts(seeds: Range<u64>) {
-    let results = for_each_scenario(seeds, |generated| {
+    let results = for_each_scenario(seeds, Generated::new, |generated| {
         let output = compare_both_ways(&generated.scenario, "the fast path");
         let (counted_messages, wrong_opinions) =
             (output.counted_messages, output.outcome.wrong_opinions_total());
@@ -92,7 +92,7 @@ fn simulate(scenario: &Scenario, run: u32) -> RunRecord {
 /// An interval of 95 % may be too low now and then, but never by much.
 fn compare_followed_samples(seeds: Range<u64>) {
     const MAX_SHARE_TOO_LOW: f64 = 0.05;
-    let results = for_each_scenario(seeds, compare_followed_sample);
+    let results = for_each_scenario(seeds, Generated::new, compare_followed_sample);
     let is_too_low: Vec<bool> = results.into_iter().flatten().collect();
     let too_low = is_too_low.iter().filter(|is_too_low| **is_too_low).count();
     assert!(!is_too_low.is_empty(), "no scenario can follow a sample");

@@ -1,0 +1,177 @@
+//! Plain runs keep what `tune` promises: the detection time, the faults that a node survives, and the false positives.
+
+use std::ops::Range;
+
+use hbsim::Metric;
+use hbsim::internals::{Bounds, Estimates, RunControl, RunRecord, Scenario, run_alone};
+use serde_json::Value;
+
+use super::rates::count_false_positives;
+use super::{Generated, for_each_scenario};
+use crate::program::hbsim_with_input;
+
+/// Most scenarios get a review, which is the first step of every search, too.
+const GOALS: [&[&str]; 3] = [&["--detect", "12s"], &["--survive", "6s"], &["--false-positives", "1/hour"]];
+/// So many scenarios share these goals. The number has no divisor in common with that of the topologies.
+const SCENARIOS_PER_GOALS: usize = 11;
+/// Enough for an interval of the 99th percentile.
+const CRASHES: u32 = 400;
+/// A length is survived unless more than this share of these trials causes a false positive.
+const TRIALS: u32 = 50;
+const HARMLESS_SHARE: f64 = 0.02;
+/// Faults start within this many seconds, so that they meet everything periodic in every phase.
+const WINDOW: f64 = 140.0;
+/// "Any length" is tried with this many seconds.
+const LONG_FAULT: f64 = 120.0;
+/// The plain runs for a rate send about this many messages.
+const MESSAGES: f64 = 5e5;
+/// At most this share of the promises may fail. No time may be wrong by more than a tenth, and no rate by a factor of 3.
+const MAX_SHARE_BROKEN: f64 = 0.05;
+const TIME_TOLERANCE: f64 = 0.1;
+const FAR_TOO_LOW: f64 = 3.0;
+
+#[test]
+fn plain_runs_keep_the_promises_of_tune() {
+    check_promises(0..5);
+}
+
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn plain_runs_keep_the_promises_of_tune_in_many_more_scenarios() {
+    check_promises(5..305);
+}
+
+#[expect(clippy::print_stdout, reason = "the figures for docs/guides/recommendations.md")]
+fn check_promises(seeds: Range<u64>) {
+    let promises = for_each_scenario(seeds, Generated::for_long_term, try_promises).concat();
+    let broken: Vec<&Promise> = promises.iter().filter(|promise| !promise.is_kept).collect();
+    println!("{} of {} promises are broken: {broken:#?}", broken.len(), promises.len());
+    assert!(!promises.is_empty() && broken.len() as f64 <= (MAX_SHARE_BROKEN * promises.len() as f64).ceil());
+}
+
+#[derive(Clone, Debug)]
+#[expect(dead_code, reason = "it is printed")]
+struct Promise {
+    seed: u64,
+    what: String,
+    is_kept: bool,
+}
+
+/// A recommendation of `tune`, and the scenario that it is for.
+struct Recommendation {
+    generated: Generated,
+    json: Value,
+}
+
+/// There are none if `tune` finds no setting, or says that the cluster does not work.
+fn try_promises(generated: &Generated) -> Vec<Promise> {
+    // With conditions of its own, `tune` adds no built-in ones.
+    let generated = match generated.table.contains_key("conditions") {
+        true => generated.clone(),
+        false => generated.changed(&[], "conditions.name = 'own'").expect("any scenario can have conditions"),
+    };
+    let goal = GOALS.get(generated.seed() as usize % SCENARIOS_PER_GOALS).copied().unwrap_or_default();
+    let output = hbsim_with_input(&generated.text(), &[&["tune", "-", "--format", "json"], goal].concat());
+    let answer: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
+    let recommendation = Recommendation { generated, json: answer["recommendation"].clone() };
+    if recommendation.json.is_null() {
+        return Vec::new();
+    }
+    let promises = [
+        recommendation.try_detection(),
+        recommendation.try_survival("survives_pause_s", "kind = 'pause', nodes"),
+        recommendation.try_survival("survives_outage_s", "kind = 'partition', isolate"),
+        recommendation.try_rate(),
+    ];
+    let seed = recommendation.generated.seed();
+    promises.into_iter().flatten().map(|(what, is_kept)| Promise { seed, what, is_kept }).collect()
+}
+
+impl Recommendation {
+    /// A scenario with the recommended settings and another seed, without some keys, and with further settings.
+    fn scenario(&self, generated: &Generated, removed: &[&str], added: &str) -> Option<Scenario> {
+        let settings = self.json["set"].as_array().expect("a list").iter().filter_map(Value::as_str);
+        Some(generated.for_plain_runs().changed(removed, added)?.with_settings(settings))
+    }
+
+    /// The keys of a fault in the window after the warm-up, and of runs that last so much longer.
+    fn with_fault(&self, keys: &str, rest: f64) -> String {
+        let start = self.generated.for_plain_runs().scenario.warmup.seconds();
+        let (end, duration) = (start + WINDOW, (start + WINDOW + rest).ceil());
+        format!(
+            "duration = '{duration}s'\nfaults = [{{ {keys}, at = {{ between = ['{start}s', '{end}s'] }} }}]"
+        )
+    }
+
+    fn has_fault(&self, kind: &str) -> bool {
+        self.generated.scenario.faults.iter().any(|fault| fault.kind() == kind)
+    }
+
+    /// The scenario keeps all its faults. Unless some are crashes, it gets one.
+    fn try_detection(&self) -> Option<(String, bool)> {
+        let promised = self.json["detection"]["high"].as_f64()?;
+        let has_leader = ["leader", "lease"].contains(&self.generated.scenario.topology.kind());
+        let crash = format!("kind = 'crash', nodes = '{}'", if has_leader { "leader" } else { "random:1" });
+        let added =
+            if self.has_fault("crash") { String::new() } else { self.with_fault(&crash, 3.0 * promised) };
+        let runs = simulate(&self.scenario(&self.generated, &[], &added)?, CRASHES);
+        let found = Bounds::from(Some(Estimates::of(&runs).get(Metric::DetectionP99)?));
+        let what = format!("detection within {promised} s, but {found:?}");
+        assert!(found.low <= (1.0 + TIME_TOLERANCE) * promised, "{what}");
+        Some((what, found.low <= promised))
+    }
+
+    fn try_survival(&self, name: &str, fault: &str) -> Option<(String, bool)> {
+        let promised = Some(self.json[name].as_f64().unwrap_or(LONG_FAULT)).filter(|length| *length > 0.0)?;
+        let harmful_share = |length: f64| {
+            let roles = ["random:1", "leader", "m0", "g0"].into_iter();
+            roles
+                .filter_map(|nodes| self.harmful_share(&format!("{fault} = '{nodes}'"), length))
+                .fold(0.0, f64::max)
+        };
+        let share = harmful_share(promised);
+        let what = format!("{name} = {promised}, but a share of {share} is harmful");
+        assert!(
+            share <= HARMLESS_SHARE || harmful_share((1.0 - TIME_TOLERANCE) * promised) <= HARMLESS_SHARE,
+            "{what}"
+        );
+        Some((what, share <= HARMLESS_SHARE))
+    }
+
+    /// The promise is for a single fault, without chance losses. `None` if the cluster has no such node.
+    fn harmful_share(&self, fault: &str, length: f64) -> Option<f64> {
+        let removed = ["network.bursts", "network.links", "network.channels", "network.required_channels"];
+        let with_length = |seconds: f64| {
+            let keys = self.with_fault(&format!("{fault}, for = '{seconds:.4}s'"), length + LONG_FAULT / 2.0);
+            Some(simulate(
+                &self.scenario(
+                    &self.generated.without_recurring_faults(),
+                    &removed,
+                    &format!("network.loss = 0\n{keys}"),
+                )?,
+                TRIALS,
+            ))
+        };
+        let harmed =
+            |runs: &[RunRecord]| runs.iter().filter(|run| run.outcome.false_positives > 0).count() as f64;
+        let with = harmed(&with_length(length)?);
+        // Late packets can cause false positives without the fault, too.
+        let without = if with > 0.0 { harmed(&with_length(1e-4)?) } else { 0.0 };
+        Some((with - without) / f64::from(TRIALS))
+    }
+
+    fn try_rate(&self) -> Option<(String, bool)> {
+        let rate = &self.json["false_positives"];
+        let seconds = if rate["unit"] == "per hour" { 3600.0 } else { 30.0 * 86_400.0 };
+        let promised = rate["high"].as_f64()?;
+        let counted =
+            count_false_positives(&self.scenario(&self.generated, &[], "")?, MESSAGES).per_s.times(seconds);
+        let what = format!("at most {promised} false positives, but {counted:?}");
+        assert!(counted.low <= FAR_TOO_LOW * promised, "{what}");
+        Some((what, counted.low <= promised))
+    }
+}
+
+fn simulate(scenario: &Scenario, runs: u32) -> Vec<RunRecord> {
+    (0..runs).map(|run| run_alone(scenario, run, &RunControl::default()).expect("nothing stops it")).collect()
+}

@@ -1,0 +1,113 @@
+//! The rate of fault sampling agrees with what plain runs count.
+
+use std::ops::Range;
+
+use hbsim::Metric;
+use hbsim::internals::{Bounds, Estimates, RunControl, Scenario, run_alone, sample_together};
+
+use super::{Generated, for_each_scenario};
+
+/// With this many false positives, a count can judge an estimate.
+const ENOUGH_TO_JUDGE: f64 = 200.0;
+/// Plain runs stop with this many, because false positives come in bursts.
+const PLENTY: u64 = 2000;
+/// Their interval only allows for bursts from ten runs on.
+const MIN_RUNS: u32 = 20;
+/// No upper limit may be too low by this factor, and an estimate should be right within the next one.
+const FAR_TOO_LOW: f64 = 3.0;
+const CLOSE: f64 = 2.0;
+
+#[test]
+fn sampled_rates_agree_with_plain_runs() {
+    compare_rates(0..12, 1e6);
+}
+
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn sampled_rates_agree_with_longer_runs_in_many_more_scenarios() {
+    let comparisons = compare_rates(12..312, 2e6);
+    assert!(comparisons.iter().filter(|one| one.can_judge()).count() >= 100);
+}
+
+/// The false positives per second of one scenario.
+#[derive(Debug)]
+struct Comparison {
+    seed: u64,
+    sampled: Bounds,
+    counted: Bounds,
+    count: f64,
+}
+
+impl Comparison {
+    fn can_judge(&self) -> bool {
+        self.count >= ENOUGH_TO_JUDGE
+    }
+
+    fn is_too_low(&self) -> bool {
+        self.counted.low > self.sampled.high
+    }
+
+    fn is_far_off(&self) -> bool {
+        !(1.0 / CLOSE..=CLOSE).contains(&(self.sampled.value / self.counted.value))
+    }
+}
+
+/// The plain runs of a scenario send up to about this many messages.
+fn compare_rates(seeds: Range<u64>, messages: f64) -> Vec<Comparison> {
+    let comparisons =
+        for_each_scenario(seeds, Generated::for_long_term, |generated| compare(generated, messages));
+    let all: Vec<&Comparison> = comparisons.iter().collect();
+    let with_false_positives: Vec<&Comparison> = comparisons.iter().filter(|one| one.count > 0.0).collect();
+    let judged: Vec<&Comparison> = comparisons.iter().filter(|one| one.can_judge()).collect();
+    let are_rare = [
+        is_rare("no rate", &all, 0.05, |one| one.sampled.high.is_infinite()),
+        is_rare("an upper limit below the count", &with_false_positives, 0.05, Comparison::is_too_low),
+        is_rare("an estimate far from the count", &judged, 0.1, Comparison::is_far_off),
+    ];
+    assert_eq!(are_rare, [true; 3]);
+    comparisons
+}
+
+#[expect(clippy::print_stdout, reason = "the figures for docs/reference/metrics.md")]
+fn is_rare(what: &str, among: &[&Comparison], max_share: f64, is_bad: fn(&Comparison) -> bool) -> bool {
+    let bad: Vec<_> = among.iter().filter(|one| is_bad(one)).collect();
+    println!("{what}: {} of {}", bad.len(), among.len());
+    bad.iter().for_each(|Comparison { seed, sampled, counted, .. }| {
+        println!("  seed {seed}: {sampled:?}, counted {counted:?}")
+    });
+    !among.is_empty() && bad.len() as f64 <= (max_share * among.len() as f64).ceil()
+}
+
+fn compare(generated: &Generated, messages: f64) -> Comparison {
+    let (scenario, control) = (&generated.scenario, RunControl::default());
+    let rates = sample_together(&[scenario], Metric::FalsePositives, &control).expect("nothing stops it");
+    let sampled = rates[0].per_s;
+    let Count { count, per_s: counted } =
+        count_false_positives(&generated.for_plain_runs().scenario, messages);
+    assert!(counted.low <= FAR_TOO_LOW * sampled.high, "sampled {sampled:?}, but counted {counted:?}");
+    Comparison { seed: generated.seed(), sampled, counted, count }
+}
+
+/// The false positives of plain runs.
+pub(super) struct Count {
+    count: f64,
+    pub per_s: Bounds,
+}
+
+/// Simulates until there are plenty, or about this many messages were sent.
+pub(super) fn count_false_positives(scenario: &Scenario, messages: f64) -> Count {
+    let (mut runs, mut sent, mut false_positives) = (Vec::new(), 0, 0);
+    for number in 0.. {
+        if number >= MIN_RUNS && (false_positives >= PLENTY || sent as f64 >= messages) {
+            break;
+        }
+        let mut run = run_alone(scenario, number, &RunControl::default()).expect("nothing stops it");
+        // A cluster that has switched itself off still takes some time.
+        sent += run.sent().max(run.counted_s as u64);
+        false_positives += run.outcome.false_positives;
+        run.drop_details();
+        runs.push(run);
+    }
+    let count = Bounds::from(Estimates::of(&runs).get(Metric::FalsePositives));
+    Count { count: count.value, per_s: count.times(1.0 / runs.iter().map(|run| run.counted_s).sum::<f64>()) }
+}
