@@ -224,8 +224,15 @@ fn remarks(tuning: &Tuning) -> Vec<String> {
         tuning.elsewhere.iter().map(|(name, rate)| format!("{name} {}", rate_text(goals, rate * factor)));
     let mut paragraphs = vec![causes_paragraph(tuning)];
     if !tuning.elsewhere.is_empty() {
-        paragraphs
-            .push(format!("In other conditions, roughly: {}.", elsewhere.collect::<Vec<_>>().join(", ")));
+        let without = if tuning.scenario.has_own_network() {
+            " and without the scenario's own latency and packet loss"
+        } else {
+            ""
+        };
+        paragraphs.push(format!(
+            "In other conditions{without}, roughly: {}.",
+            elsewhere.collect::<Vec<_>>().join(", ")
+        ));
     }
     if goals.count() == 0 {
         let examples = "--detect 30s, --false-positives 1/month or --survive 10s";

@@ -303,7 +303,12 @@ impl RunReport<'_> {
         };
         Some(match self.total(Metric::UnnecessaryElections) {
             _ if self.has_only_partitions() => leaderless,
-            0.0 if self.long_term().is_some() => leaderless,
+            // That would be no comfort if the elections fail.
+            0.0 if self.long_term().is_some()
+                || 2.0 * self.total(Metric::Leaderless) > self.sum_over_runs(|run| run.counted_s) =>
+            {
+                leaderless
+            }
             0.0 => format!("{leaderless} No election is unnecessary."),
             count => format!(
                 "{} of the elections start although the leader is alive. {leaderless}",

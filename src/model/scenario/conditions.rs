@@ -144,8 +144,8 @@ impl Scenario {
             && self.faults.iter().all(|fault| is_common(fault) || is_permanent(fault))
     }
 
-    /// The words with which results name the conditions: `on a quiet network`.
-    pub(crate) fn conditions_text(&self) -> String {
+    /// Whether its latency or its packet loss differ from those of its conditions.
+    pub(crate) fn has_own_network(&self) -> bool {
         /// Without conditions, a network is quiet if nothing is lost and 999 of 1000 messages are faster than this.
         const QUIET_SECONDS: f64 = 0.05;
         let expected = self.conditions.as_ref().map(Conditions::delivery);
@@ -157,9 +157,14 @@ impl Scenario {
             }
             None => delivery.can_lose_messages() || delivery.latency.tail(QUIET_SECONDS) > 0.001,
         };
+        self.network.deliveries().any(is_own)
+    }
+
+    /// The words with which results name the conditions: `on a quiet network`.
+    pub(crate) fn conditions_text(&self) -> String {
         let has_faults =
             self.own_faults().iter().any(|fault| !fault.is_failure() && !self.has_no_effect(fault));
-        let own = match (self.network.deliveries().any(is_own), has_faults) {
+        let own = match (self.has_own_network(), has_faults) {
             (true, true) => "network and faults",
             (true, false) => "network",
             (false, true) => "faults",
