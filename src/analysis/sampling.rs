@@ -72,7 +72,7 @@ const LOSSES_IN_A_ROW: &str = "lost or late heartbeats in a row";
 pub(crate) struct Effort {
     /// The seconds of CPU time that are spent for the usual precision.
     pub usual: f64,
-    /// The most that are spent for the least precision, or to decide a goal.
+    /// The most that are spent for the least precision.
     pub at_most: f64,
     /// A rate that should lie outside of the interval.
     pub limit: Option<f64>,
@@ -95,7 +95,7 @@ impl Effort {
     pub(crate) const VALUE_ONLY: Effort = Effort { proof: 0.0, ..Effort::ROUGH };
 
     /// The seconds for the least precision, if the first runs took `first_look`. Cheap runs that are not precise by then
-    /// count something rare, and ten times as many would not be worth the wait.
+    /// count something rare, and ten times as many would only be worth the wait for a goal.
     fn extended(&self, first_look: f64) -> f64 {
         (Effort::EXTENSION * self.usual.max(first_look)).min(self.at_most)
     }
@@ -212,7 +212,8 @@ impl<'a> FaultSampler<'a> {
             let mut ordinary = self.ordinary_class(frequent, classes, length);
             self.add_runs(&mut ordinary, FIRST_ORDINARY_RUNS, false)?;
             length /= SHORTER_RUNS;
-            let is_shortest = length < ORDINARY_LENGTH.min * self.trials.spacing.reaction;
+            let is_shortest =
+                length < ordinary.period().max(ORDINARY_LENGTH.min * self.trials.spacing.reaction);
             if is_shortest || ordinary.share_lost() < MAX_SHARE_LOST {
                 return Ok(ordinary);
             }
@@ -235,8 +236,7 @@ impl<'a> FaultSampler<'a> {
         let at_most = self.effort.extended(usual).max(usual);
         let aim = Aim { negligible, decisive: by_faults, countable, usual, at_most };
         let time = self.ordinary_time(frequent, classes);
-        let extrapolated = extrapolate(self.scenario, &time, aim, self.trials.control())?;
-        self.trials.add_spent(extrapolated.as_ref().map_or(0.0, |rate| rate.cost));
+        let extrapolated = extrapolate(self.scenario, &time, aim, &mut self.trials)?;
         Ok(extrapolated.filter(|rate| rate.per_s.high < negligible || rate.per_s.value < countable))
     }
 
@@ -265,28 +265,31 @@ impl<'a> FaultSampler<'a> {
             extrapolated_per_s: per_s.value - simulated.value,
             causes: largest_causes(&parts),
             at_once: classes.iter().filter(is_main).map(FaultClass::largest_effect).fold(0.0, f64::max),
-            source: RateSource::Sampled {
-                faults: self.trials.faults(),
-                covers_runs: self.scenario.faults_without_rate().next().is_none(),
-                is_covered_by_runs: self.is_covered_by_runs(),
-            },
+            source: self.source(),
             members: self.scenario.cluster().members,
         }
     }
 
-    /// Whether the scenario's own runs are long enough for its timeouts, and for each fault that has fixed times. A log
-    /// is replayed as it was, but sampled as if its events could meet.
-    fn is_covered_by_runs(&self) -> bool {
+    /// How the rate was found, and whether the scenario's own runs can refute it.
+    fn source(&self) -> RateSource {
         let (scenario, spacing) = (self.scenario, self.trials.spacing);
-        let measured = (scenario.duration - scenario.warmup).seconds();
-        let is_covered = |fault: &FaultConfig| match fault.recurring_timing() {
-            Some(timing) => {
-                timing.is_random() || timing.period().is_some_and(|period| period.seconds() <= measured)
-            }
-            None => fault.period().is_none(),
+        // Failures of members at fixed times are only examples, and cause no false positives.
+        let is_example = |fault: &FaultConfig| {
+            fault.is_failure() && !fault.implementation().affects_observers(&scenario.cluster())
         };
-        measured >= spacing.warmup + LONGEST_TRIAL.min * spacing.reaction
-            && scenario.faults.iter().all(is_covered)
+        let is_typical = |fault: &FaultConfig| {
+            is_example(fault) || fault.is_typical_in(scenario.warmup..scenario.duration)
+        };
+        let are_typical = scenario.faults.iter().all(is_typical);
+        let is_long = (scenario.duration - scenario.warmup).seconds()
+            >= spacing.warmup + LONGEST_TRIAL.min * spacing.reaction;
+        // A log is replayed as it was, but sampled as if its events could meet.
+        let has_log = scenario.faults.iter().any(|fault| matches!(fault, FaultConfig::Replay(_)));
+        RateSource::Sampled {
+            faults: self.trials.faults(),
+            covers_runs: are_typical && scenario.faults_without_rate().next().is_none(),
+            is_covered_by_runs: are_typical && is_long && !has_log,
+        }
     }
 
     /// An upper limit below this rate would only seem to say more.

@@ -231,6 +231,22 @@ fn extrapolated_rates_are_near_those_that_are_derived_by_hand() {
     }
 }
 
+/// Three of these outages must follow each other. Plain runs count 15 a month with a tenth of the time between them.
+#[test]
+fn a_first_level_without_false_positives_does_not_end_an_extrapolation() {
+    for seed in 1..=4 {
+        let text = format!(
+            "seed = {seed}\ncluster.nodes = 5\ntopology.kind = 'centralized'\ndetector = {{ kind = 'timeout', timeout = '7s' }}\n\
+             faults = [{{ kind = 'partition', isolate = 'each', mtbf = '10m', for = '2500ms' }}]"
+        );
+        let scenario =
+            Scenario::read(&Document::parse("test", &text).expect(&text), Path::new("")).expect(&text);
+        let rates = sample_together(&[&scenario], Metric::FalsePositives, &RunControl::default())
+            .expect("nothing stops it");
+        assert!(rates[0].per_s.high * MONTH_S >= 15.0 / 1000.0, "seed {seed}: {:?}", rates[0]);
+    }
+}
+
 /// Every 10 minutes, 8 nodes pause for longer than the timeout. The time between faults has false positives, too.
 #[test]
 fn a_fault_that_returns_at_fixed_times_counts_as_often_as_it_occurs() {
@@ -254,6 +270,19 @@ fn a_cluster_that_cannot_elect_another_leader_has_no_false_positives() {
 fn timeouts_that_share_their_traffic_have_the_same_rates_as_alone() {
     let faults = ["kind = 'pause', nodes = 'everybody', for = { kind = 'exponential', mean = '2s' }"];
     let scenarios = [3.2, 3.5, 3.8, 20.0].map(|timeout| scenario(timeout, 0.001, &faults));
+    let alone = scenarios.each_ref().map(|scenario| sample(&[scenario], Metric::FalsePositives)[0]);
+    assert_eq!(sample(&scenarios.each_ref(), Metric::FalsePositives), alone);
+}
+
+#[test]
+fn detectors_that_differ_in_their_checks_have_the_same_rates_as_alone() {
+    let scenarios = ["1200ms", "1500ms"].map(|check| {
+        let text = format!(
+            "cluster.nodes = 8\ntopology.kind = 'centralized'\n\
+             detector = {{ kind = 'timeout', timeout = '3s', check = {{ every = '{check}' }} }}\nconditions = 'zone'"
+        );
+        Scenario::read(&Document::parse("test", &text).expect(&text), Path::new("")).expect(&text)
+    });
     let alone = scenarios.each_ref().map(|scenario| sample(&[scenario], Metric::FalsePositives)[0]);
     assert_eq!(sample(&scenarios.each_ref(), Metric::FalsePositives), alone);
 }

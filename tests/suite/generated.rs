@@ -14,7 +14,7 @@ mod theory;
 use std::fs;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 pub(crate) use generator::Generated;
 
@@ -32,12 +32,7 @@ fn for_each_scenario<T>(
     for seed in chosen_seeds().unwrap_or(usual) {
         let generated = generate(seed);
         // It is written first, because a run that never ends reports nothing.
-        let name = format!(
-            "generated-{seed}-{}.toml",
-            std::thread::current().name().unwrap_or_default().replace("::", "-")
-        );
-        let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
-        fs::write(&file, generated.text()).expect("the file can be written");
+        let file = write_scenario(&generated);
         match catch_unwind(AssertUnwindSafe(|| check(&generated))) {
             Ok(result) => {
                 fs::remove_file(file).expect("the file can be removed");
@@ -48,6 +43,24 @@ fn for_each_scenario<T>(
     }
     assert!(failures.is_empty(), "these scenarios fail, for the reasons above:\n{}", failures.join("\n"));
     results
+}
+
+/// Returns the path of its file.
+fn write_scenario(generated: &Generated) -> PathBuf {
+    let test = std::thread::current().name().unwrap_or_default().replace("::", "-");
+    let file = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("{test}-{}.toml", generated.seed()));
+    fs::write(&file, generated.text()).expect("the file can be written");
+    file
+}
+
+/// Whether at most this share of the cases is bad. Prints them, each with the file of its scenario.
+#[expect(clippy::print_stdout, reason = "the figures for the documents")]
+fn are_rare(what: &str, bad: &[(u64, String)], among: usize, max_share: f64) -> bool {
+    println!("{what}: {} of {among}", bad.len());
+    for (seed, details) in bad {
+        println!("  seed {seed}: {details}; {}", write_scenario(&Generated::for_long_term(*seed)).display());
+    }
+    among > 0 && bad.len() as f64 <= max_share * among as f64
 }
 
 fn chosen_seeds() -> Option<Range<u64>> {

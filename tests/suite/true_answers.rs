@@ -326,3 +326,16 @@ fn a_shard_that_its_budget_has_stopped_says_so() {
     );
     assert!(output.code == Some(4) && output.stderr.contains("--resume"), "{}", output.stderr);
 }
+
+/// All runs have the pause at the same times, so their count says little about its rate.
+#[test]
+fn a_count_does_not_replace_the_rate_of_a_fault_that_the_runs_have_too_often_or_too_rarely() {
+    for (timing, per_month) in [("at = '310s', every = '310s'", 8361.0), ("at = '2m', every = '30d'", 1.0)] {
+        let scenario = format!(
+            "duration = '10m'\nreplications = 200\ncluster.nodes = 2\n{MONITOR}\n\
+             conditions = {{ name = 'own', faults = [{{ name = 'pauses', kind = 'pause', nodes = 'n0', {timing}, for = '10s' }}] }}"
+        );
+        let found = number(&json(&scenario, "run -")[0]["false_positives_per_month"]);
+        assert!((found / per_month - 1.0).abs() < 0.1, "{timing}: {found}");
+    }
+}

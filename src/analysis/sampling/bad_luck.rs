@@ -1,4 +1,5 @@
-//! Makes everything likelier that goes wrong by chance: each probability p becomes p to a power between 0 and 1.
+//! Makes lost packets, late packets and harmless faults likelier: each probability p becomes p to a power between 0 and 1.
+//! The random timers of a protocol, such as its jitter, stay as they are.
 //!
 //! A false positive needs several mishaps at once, and their probabilities multiply. So the product is raised to the same
 //! power, and the likeliest coincidence stays the likeliest. A common factor would not do that: it would favour many lost

@@ -1,10 +1,10 @@
 //! Divides the faults of a scenario into classes whose members have similar effects.
 
-use super::FaultSampler;
 use super::exposure::Exposure;
 use super::log_series::LogSeries;
 use super::ordinary_time::{HarmlessFaults, OrdinaryTime};
 use super::trials::{RunKey, Trial};
+use super::{FaultSampler, NEGLIGIBLE};
 use crate::analysis::theory::is_overloaded;
 use crate::base::error::Error;
 use crate::base::statistics::{self, Bounds, WeightedSamples};
@@ -12,7 +12,7 @@ use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
 use crate::engine::protocol::Latency;
 use crate::engine::rng::{Random, RandomStreams};
-use crate::model::faults::{FaultConfig, Recurrence};
+use crate::model::faults::{FaultConfig, FaultTiming, Recurrence};
 use crate::model::latencies::LatencyDistribution;
 
 /// A fault is frequent if the cluster needs more than this share of the time to get over it.
@@ -45,8 +45,8 @@ pub(super) struct FaultClass {
 
 /// What a class consists of.
 pub(super) enum Content {
-    /// Stretches of this length without harmful faults.
-    OrdinaryTime { time: OrdinaryTime, length: f64 },
+    /// Stretches of this length without harmful faults. A frequent one may cause `unseen` false positives at once.
+    OrdinaryTime { time: OrdinaryTime, length: f64, unseen: f64 },
     /// Occurrences of the fault at this position in the scenario.
     Faults { fault: usize, members: Members },
 }
@@ -111,6 +111,11 @@ impl FaultClass {
         self.results.shares_lost / self.runs() as f64
     }
 
+    /// The longest period of its frequent faults. No stretch of ordinary time is shorter.
+    pub(super) fn period(&self) -> f64 {
+        if let Content::OrdinaryTime { time, .. } = &self.content { time.period() } else { 0.0 }
+    }
+
     fn is_harmless(&self) -> bool {
         self.is_survived && !self.has_effect()
     }
@@ -118,14 +123,24 @@ impl FaultClass {
     /// About the most that one of its faults adds.
     pub(super) fn largest_effect(&self) -> f64 {
         match self.content {
-            Content::OrdinaryTime { .. } => 1.0,
+            // Counts in bursts vary by this factor more than independent ones.
+            Content::OrdinaryTime { .. } => {
+                let (counts, runs) = (&self.results.means, self.runs() as f64);
+                let mean = counts.iter().sum::<f64>() / runs;
+                (counts.iter().map(|count| (count - mean) * (count - mean)).sum::<f64>() / (runs * mean))
+                    .max(1.0)
+            }
             Content::Faults { .. } => self.results.means.iter().copied().fold(1.0, f64::max),
         }
     }
 
     pub(super) fn samples(&self) -> WeightedSamples<'_> {
-        let one_more =
-            if self.is_harmless() { 0.0 } else { self.largest_effect() / self.results.trials as f64 };
+        let effect = match self.content {
+            Content::OrdinaryTime { unseen, .. } => unseen.max(self.largest_effect()),
+            Content::Faults { .. } if self.is_harmless() => 0.0,
+            Content::Faults { .. } => self.largest_effect(),
+        };
+        let one_more = effect / self.results.trials as f64;
         WeightedSamples { weight: self.rate, values: &self.results.means, one_more }
     }
 
@@ -213,7 +228,17 @@ impl FaultSampler<'_> {
         // Faults that return at fixed times must be in it as often as in the long term.
         let period = time.period();
         let length = if period > 0.0 { (length / period).ceil() * period } else { length };
-        let mut key = RunKey::COMMON.with(length.to_bits());
+        let mut key = frequent
+            .iter()
+            .fold(RunKey::COMMON.with(length.to_bits()), |key, position| key.with(*position as u64));
+        // The runs may lack the rare long fault of a monitor that makes it declare all members dead.
+        let cluster = self.scenario.cluster();
+        let can_surprise = |fault: &FaultConfig| {
+            let lengths = fault.recurring_timing().and_then(FaultTiming::duration);
+            fault.implementation().affects_observers(&cluster)
+                && lengths.is_some_and(|lengths| lengths.quantile(1.0) > lengths.quantile(0.0))
+        };
+        let unseen = if time.frequent.iter().any(can_surprise) { f64::from(cluster.members) } else { 1.0 };
         // Which faults are harmless depends on the timeout.
         if !classes.is_empty() {
             key = key.with(1);
@@ -222,7 +247,7 @@ impl FaultSampler<'_> {
         FaultClass {
             name: names.join(" or "),
             rate: 1.0 / length,
-            content: Content::OrdinaryTime { time, length },
+            content: Content::OrdinaryTime { time, length, unseen },
             key,
             is_survived: false,
             results: Results::default(),
@@ -240,28 +265,29 @@ impl FaultSampler<'_> {
     ) -> Result<(Vec<FaultClass>, f64), Error> {
         let (scenario, mut classes, mut left_out) = (self.scenario, Vec::new(), 0.0);
         let nodes = f64::from(scenario.cluster().nodes());
-        for (position, fault) in
-            scenario.faults.iter().enumerate().filter(|(position, _)| !counted.contains(position))
-        {
-            if let FaultConfig::Replay(log) = fault {
+        for (position, fault) in scenario.faults.iter().enumerate() {
+            let is_counted = counted.contains(&position);
+            if let FaultConfig::Replay(log) = fault
+                && !is_counted
+            {
                 classes.extend(self.log_classes(position, log)?);
             }
             let streams = RandomStreams::new(scenario.seed, 0);
             let Some(recurrence) = fault.recurrence(scenario.cluster(), streams) else { continue };
             for exposure in Exposure::by_role(&recurrence.effect, &recurrence.targets, scenario) {
                 let at_most = nodes * exposure.count() as f64 / recurrence.period.seconds();
-                if at_most < negligible && !exposure.harms_repeatedly() {
-                    left_out += at_most;
-                } else {
-                    let exposure = self.position_of(exposure);
-                    classes.extend(self.length_classes(position, &recurrence, exposure)?);
+                let is_negligible = at_most < negligible && !exposure.harms_repeatedly();
+                // Runs are shared by the position of their exposure, so it must not depend on what is left out.
+                let exposure = self.position_of(exposure);
+                match (is_counted, is_negligible) {
+                    (true, _) => (),
+                    (false, true) => left_out += at_most,
+                    (false, false) => classes.extend(self.length_classes(position, &recurrence, exposure)?),
                 }
             }
         }
-        left_out += classes
-            .extract_if(.., |class| nodes * class.rate < negligible)
-            .map(|class| nodes * class.rate)
-            .sum::<f64>();
+        let too_rare = classes.extract_if(.., |class| nodes * class.rate < NEGLIGIBLE);
+        left_out += too_rare.map(|class| nodes * class.rate).sum::<f64>();
         Ok((classes, left_out))
     }
 
@@ -320,7 +346,7 @@ impl FaultSampler<'_> {
         for _ in 0..runs {
             let (key, spent) = (class.key.with(class.runs() as u64), self.trials.spent());
             let (mean, trials) = match &class.content {
-                Content::OrdinaryTime { time, length } => {
+                Content::OrdinaryTime { time, length, .. } => {
                     let run = time.simulate(&mut self.trials, key, *length, None)?;
                     class.results.shares_lost += run.share_lost;
                     (run.value, 1)

@@ -19,7 +19,9 @@ use crate::model::scenario::Scenario;
 
 /// The first level turns a packet loss of 0.01 % into 10 %. Usual timeouts can count their false positives there.
 const FIRST_POWER: f64 = 0.25;
-/// It gets this share of the effort. Each level at which the cluster works doubles that, so that seven fit.
+/// If nothing happens even when this power makes every other packet go wrong, nothing ever will.
+const LOWEST_POWER: f64 = 1.0 / 16.0;
+/// The first level gets this share of the effort. Each level at which the cluster works doubles that, so that seven fit.
 const FIRST_SHARE: f64 = 1.0 / 128.0;
 /// A search for levels that can count gives up after this many.
 const MAX_LEVELS: usize = 24;
@@ -35,6 +37,8 @@ const ENOUGH_TO_COUNT: f64 = 5.0;
 const FITTED_RANGE: f64 = 30.0;
 /// A level has at most this share of the rate with the worst luck. Otherwise the cluster hardly gets time to recover.
 const MAX_SHARE_OF_WORST: f64 = 0.03;
+/// Three short outages in a row are a false positive in about this share of their phases.
+const SHARE_IN_PHASE: f64 = 0.1;
 /// The upper limit lets the rest of the line fall this share less. Coincidences that need fewer mishaps, but also a rare
 /// phase, are hardly seen with bad luck. Without it they can be the most frequent ones.
 const HIDDEN_FALL: f64 = 0.15;
@@ -44,12 +48,11 @@ const MAX_SHARE_LOST: f64 = 0.8;
 const NEARLY_REAL: f64 = 0.9;
 
 /// The false positives per second in reality.
+#[derive(Clone, Copy)]
 pub(super) struct Extrapolated {
     pub per_s: Bounds,
     /// The share of them in which a fault takes part.
     pub with_faults: f64,
-    /// The estimated CPU time, in seconds.
-    pub cost: f64,
 }
 
 /// When an extrapolation is good enough.
@@ -72,43 +75,22 @@ impl Aim {
     }
 }
 
-/// `None` if the rate must be counted instead.
+/// `None` if the rate must be counted instead. The CPU time is added to that of `trials`.
 pub(super) fn extrapolate(
     scenario: &Scenario,
     ordinary: &OrdinaryTime,
     aim: Aim,
-    control: &RunControl,
+    trials: &mut Trials<'_>,
 ) -> Result<Option<Extrapolated>, Error> {
     let Some(scenario) = without_learning(scenario) else { return Ok(None) };
-    let mut ladder = Ladder::new(&scenario, ordinary, control);
-    let (mut power, mut cpu_time) = (FIRST_POWER, FIRST_SHARE * aim.usual);
-    for _ in 0..MAX_LEVELS {
-        let count = ladder.add_level(power, cpu_time)?;
-        if count.is_some() {
-            cpu_time *= 2.0;
-        }
-        let is_enough = |rate: Bounds| aim.is_reached(rate, ladder.trials.spent() + cpu_time);
-        let can_count_reality = power == 1.0 && count.is_some_and(|count| count > 0.0);
-        if can_count_reality || ladder.broken_at > NEARLY_REAL {
-            return Ok(None);
-        } else if ladder.rate().is_some_and(is_enough) {
-            break;
-        }
-        power = ladder.next_power(cpu_time);
-    }
-    let mut counted = ladder.levels.iter().filter(|level| level.count() > 0.0);
-    let with_faults = counted.next().map_or(0.0, |level| level.with_faults / level.count());
-    let Some(mut rate) =
-        ladder.rate().map(|per_s| Extrapolated { per_s, with_faults, cost: ladder.trials.spent() })
-    else {
-        return Ok(None);
+    let mut ladder = Ladder::new(&scenario, ordinary, trials.control());
+    let extrapolated = ladder.climb(aim)?;
+    trials.add_spent(ladder.trials.spent());
+    let (Some(mut rate), Some(lossier)) = (extrapolated, with_highest_likely_loss(&scenario)) else {
+        return Ok(extrapolated);
     };
-    if let Some(lossier) = with_highest_likely_loss(&scenario) {
-        let Some(cautious) = extrapolate(&lossier, ordinary, aim, control)? else {
-            return Ok(None);
-        };
-        (rate.per_s.high, rate.cost) = (rate.per_s.high.max(cautious.per_s.high), rate.cost + cautious.cost);
-    }
+    let Some(cautious) = extrapolate(&lossier, ordinary, aim, trials)? else { return Ok(None) };
+    rate.per_s.high = rate.per_s.high.max(cautious.per_s.high);
     Ok(Some(rate))
 }
 
@@ -179,6 +161,35 @@ impl<'a> Ladder<'a> {
             runs: 0,
             slowdown: 1.0,
         }
+    }
+
+    /// Adds levels with less and less bad luck until the aim is reached.
+    fn climb(&mut self, aim: Aim) -> Result<Option<Extrapolated>, Error> {
+        let (mut power, mut cpu_time) = (FIRST_POWER, FIRST_SHARE * aim.usual);
+        for _ in 0..MAX_LEVELS {
+            let count = self.add_level(power, cpu_time)?;
+            if count.is_some() {
+                cpu_time *= 2.0;
+            }
+            let can_count_reality = power == 1.0 && count.is_some_and(|count| count > 0.0);
+            if can_count_reality || self.broken_at > NEARLY_REAL {
+                return Ok(None);
+            } else if self.has_found_limit()
+                && self.rate().is_some_and(|rate| aim.is_reached(rate, self.trials.spent() + cpu_time))
+            {
+                break;
+            }
+            power = self.next_power(cpu_time);
+        }
+        let nearest = self.levels.iter().find(|level| level.count() > 0.0);
+        let with_faults = nearest.map_or(0.0, |level| level.with_faults / level.count());
+        Ok(self.rate().map(|per_s| Extrapolated { per_s, with_faults }))
+    }
+
+    /// Whether it is known how much bad luck causes false positives. A run without any says too little about the slope.
+    fn has_found_limit(&self) -> bool {
+        self.broken_at > 0.0
+            || self.levels.iter().any(|level| level.count() >= ENOUGH_TO_COUNT || level.power <= LOWEST_POWER)
     }
 
     /// The CPU time of a simulated second with the current luck.
@@ -252,13 +263,17 @@ impl<'a> Ladder<'a> {
             .unwrap_or(from_worst)
     }
 
-    /// If everything goes wrong that can, each node is lost in the time that the cluster needs to react. A leader may be
-    /// the only one that is watched.
-    fn with_worst_luck(&self) -> CountAt {
+    /// The nodes that can be lost. A leader may be the only one that is watched.
+    fn watched_nodes(&self) -> f64 {
         let scenario = self.trials.scenario();
-        let nodes = if scenario.topology_properties().elects_leader { 1 } else { scenario.cluster().members };
-        let count = 2.0 * ENOUGH_TO_COUNT;
-        CountAt { position: 0.0, count, time: count * self.trials.spacing.reaction / f64::from(nodes) }
+        if scenario.topology_properties().elects_leader { 1.0 } else { scenario.cluster().members.into() }
+    }
+
+    /// If everything goes wrong that can, each node is lost in the time that the cluster needs to react. But the line may
+    /// begin lower, because its coincidences must also happen in the right phase.
+    fn with_worst_luck(&self) -> CountAt {
+        let (count, nodes) = (2.0 * ENOUGH_TO_COUNT, (SHARE_IN_PHASE * self.watched_nodes()).max(1.0));
+        CountAt { position: 0.0, count, time: count * self.trials.spacing.reaction / nodes }
     }
 
     /// `None` unless the cluster works at some level.
@@ -277,9 +292,8 @@ impl<'a> Ladder<'a> {
             return (2.0 * self.broken_at).min(self.broken_at.midpoint(1.0));
         };
         let (runs, length) = self.runs_within(cpu_time);
-        let worst = self.with_worst_luck();
-        let rate =
-            (AIMED_COUNT / (f64::from(runs) * length)).min(MAX_SHARE_OF_WORST * worst.count / worst.time);
+        let worst = self.watched_nodes() / self.trials.spacing.reaction;
+        let rate = (AIMED_COUNT / (f64::from(runs) * length)).min(MAX_SHARE_OF_WORST * worst);
         let power = self.trend().position_of(rate);
         power.min(2.0 * highest.power).min(1.0).max(lowest.power.midpoint(self.broken_at))
     }

@@ -70,6 +70,8 @@ pub(super) struct Spacing {
     pub warmup: f64,
     /// The time in which a cluster reacts to a fault, or recovers from it.
     pub reaction: f64,
+    /// The time within which a trial starts, so that it meets heartbeats and checks in every phase.
+    cycle: f64,
     /// Whether a fault leaves traces: a detector has learned from it, or a node is gone.
     remembers: bool,
 }
@@ -86,7 +88,7 @@ impl Spacing {
         let elections =
             if scenario.topology_properties().elects_leader { ROUNDS_OF_FIRST_ELECTION } else { 0.0 };
         let remembers = stays_away || scenario.detector.kind.implementation().learns();
-        Spacing { warmup: elections * reaction + scale.warmup, reaction, remembers }
+        Spacing { warmup: elections * reaction + scale.warmup, reaction, cycle: scale.cycle, remembers }
     }
 }
 
@@ -294,11 +296,10 @@ impl<'a> Trials<'a> {
     fn with_times<'t>(&mut self, key: RunKey, trials: &'t [Trial]) -> Vec<(f64, &'t Trial)> {
         self.faults += trials.len() as u64;
         let mut random = self.streams(key).of(RandomPurpose::FaultSample).at(1, 0);
-        let cycle = self.scenario().time_scale().cycle;
         let mut time = self.spacing.warmup + random.fraction() * self.spacing.reaction;
         let mut timed = Vec::new();
         for trial in trials {
-            time += random.fraction() * cycle;
+            time += random.fraction() * self.spacing.cycle;
             timed.push((time, trial));
             time += self.time_for(trial);
         }

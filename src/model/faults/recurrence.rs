@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::{FaultConfig, FaultTiming, plan_all};
+use super::{FaultConfig, FaultTiming, StartTimes, plan_all};
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::Cluster;
 use crate::engine::protocol::{FaultEffect, FaultEvent, FaultTarget, Latency};
@@ -32,6 +32,26 @@ impl FaultConfig {
         match self {
             FaultConfig::Replay(log) => Some(log.period),
             _ => self.recurring_timing()?.period(),
+        }
+    }
+
+    /// Whether a measured time contains it about as often as the long term does. All runs have fixed times in common, so
+    /// more runs do not make up for a difference.
+    pub(crate) fn is_typical_in(&self, measured: Range<Span>) -> bool {
+        /// That is the usual precision of a rate.
+        const TOLERANCE: f64 = 0.1;
+        let length = (measured.end - measured.start).seconds();
+        let starts = self.failure_timing().or(self.disturbance_timing()).map(FaultTiming::start_times);
+        match (self, starts) {
+            (FaultConfig::Replay(log), _) => {
+                log.offset.is_none() || log.period.seconds() <= TOLERANCE * length
+            }
+            (_, Some(StartTimes::Scheduled { first, every: Some(every) })) => {
+                let (first, every) = (first.min.seconds().midpoint(first.max.seconds()), every.seconds());
+                let before = |time: Span| ((time.seconds() - first) / every).ceil().max(0.0);
+                ((before(measured.end) - before(measured.start)) * every / length - 1.0).abs() <= TOLERANCE
+            }
+            _ => true,
         }
     }
 

@@ -21,7 +21,7 @@ crate::table! {
         /// The length of the log. After this time it starts again.
         pub period: Span = required("12h").at_least(1),
         /// The time in the log at which the run starts.
-        offset: Option<Span> = optional().or("random for each node"),
+        pub(super) offset: Option<Span> = optional().or("random for each node"),
         /// What the log contains.
         pub events: Vec<ReplayEvent> = required("[{ kind = \"pause\", at = \"1m\", for = \"3s\" }]"),
     }

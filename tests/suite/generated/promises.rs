@@ -7,7 +7,7 @@ use hbsim::internals::{Bounds, Estimates, RunControl, RunRecord, Scenario, run_a
 use serde_json::Value;
 
 use super::rates::count_false_positives;
-use super::{Generated, for_each_scenario};
+use super::{Generated, are_rare, for_each_scenario};
 use crate::program::hbsim_with_input;
 
 /// Most scenarios get a review, which is the first step of every search, too.
@@ -41,16 +41,16 @@ fn plain_runs_keep_the_promises_of_tune_in_many_more_scenarios() {
     check_promises(5..305);
 }
 
-#[expect(clippy::print_stdout, reason = "the figures for docs/guides/recommendations.md")]
 fn check_promises(seeds: Range<u64>) {
-    let promises = for_each_scenario(seeds, Generated::for_long_term, try_promises).concat();
-    let broken: Vec<&Promise> = promises.iter().filter(|promise| !promise.is_kept).collect();
-    println!("{} of {} promises are broken: {broken:#?}", broken.len(), promises.len());
-    assert!(!promises.is_empty() && broken.len() as f64 <= (MAX_SHARE_BROKEN * promises.len() as f64).ceil());
+    let by_scenario = for_each_scenario(seeds, Generated::for_long_term, try_promises);
+    let promises: Vec<&Promise> = by_scenario.iter().flatten().collect();
+    let broken: Vec<_> =
+        promises.iter().filter(|one| !one.is_kept).map(|one| (one.seed, one.what.clone())).collect();
+    assert!(are_rare("broken promises", &broken, promises.len(), MAX_SHARE_BROKEN));
+    // Each scenario can have four. Caution is no way to keep them.
+    assert!(2 * promises.len() >= 4 * by_scenario.len(), "only {} promises", promises.len());
 }
 
-#[derive(Clone, Debug)]
-#[expect(dead_code, reason = "it is printed")]
 struct Promise {
     seed: u64,
     what: String,
@@ -114,7 +114,9 @@ impl Recommendation {
         let crash = format!("kind = 'crash', nodes = '{}'", if has_leader { "leader" } else { "random:1" });
         let added =
             if self.has_fault("crash") { String::new() } else { self.with_fault(&crash, 3.0 * promised) };
-        let runs = simulate(&self.scenario(&self.generated, &[], &added)?, CRASHES);
+        let runs =
+            simulate(&self.scenario(&self.generated, &[], &added).expect("any node can crash"), CRASHES);
+        // A crash that recurs may be too rare for these runs.
         let found = Bounds::from(Some(Estimates::of(&runs).get(Metric::DetectionP99)?));
         let what = format!("detection within {promised} s, but {found:?}");
         assert!(found.low <= (1.0 + TIME_TOLERANCE) * promised, "{what}");
@@ -127,7 +129,8 @@ impl Recommendation {
             let roles = ["random:1", "leader", "m0", "g0"].into_iter();
             roles
                 .filter_map(|nodes| self.harmful_share(&format!("{fault} = '{nodes}'"), length))
-                .fold(0.0, f64::max)
+                .reduce(f64::max)
+                .expect("every cluster has members")
         };
         let share = harmful_share(promised);
         let what = format!("{name} = {promised}, but a share of {share} is harmful");
@@ -164,8 +167,12 @@ impl Recommendation {
         let rate = &self.json["false_positives"];
         let seconds = if rate["unit"] == "per hour" { 3600.0 } else { 30.0 * 86_400.0 };
         let promised = rate["high"].as_f64()?;
-        let counted =
-            count_false_positives(&self.scenario(&self.generated, &[], "")?, MESSAGES).per_s.times(seconds);
+        let counted = count_false_positives(
+            &self.scenario(&self.generated, &[], "").expect("nothing is changed"),
+            MESSAGES,
+        )
+        .per_s
+        .times(seconds);
         let what = format!("at most {promised} false positives, but {counted:?}");
         assert!(counted.low <= FAR_TOO_LOW * promised, "{what}");
         Some((what, counted.low <= promised))

@@ -5,7 +5,7 @@ use std::ops::Range;
 use hbsim::Metric;
 use hbsim::internals::{Bounds, Estimates, RunControl, Scenario, run_alone, sample_together};
 
-use super::{Generated, for_each_scenario};
+use super::{Generated, are_rare, for_each_scenario};
 
 /// With this many false positives, a count can judge an estimate.
 const ENOUGH_TO_JUDGE: f64 = 200.0;
@@ -59,23 +59,20 @@ fn compare_rates(seeds: Range<u64>, messages: f64) -> Vec<Comparison> {
     let all: Vec<&Comparison> = comparisons.iter().collect();
     let with_false_positives: Vec<&Comparison> = comparisons.iter().filter(|one| one.count > 0.0).collect();
     let judged: Vec<&Comparison> = comparisons.iter().filter(|one| one.can_judge()).collect();
-    let are_rare = [
+    let verdicts = [
         is_rare("no rate", &all, 0.05, |one| one.sampled.high.is_infinite()),
         is_rare("an upper limit below the count", &with_false_positives, 0.05, Comparison::is_too_low),
         is_rare("an estimate far from the count", &judged, 0.1, Comparison::is_far_off),
     ];
-    assert_eq!(are_rare, [true; 3]);
+    assert_eq!(verdicts, [true; 3]);
     comparisons
 }
 
-#[expect(clippy::print_stdout, reason = "the figures for docs/reference/metrics.md")]
 fn is_rare(what: &str, among: &[&Comparison], max_share: f64, is_bad: fn(&Comparison) -> bool) -> bool {
-    let bad: Vec<_> = among.iter().filter(|one| is_bad(one)).collect();
-    println!("{what}: {} of {}", bad.len(), among.len());
-    bad.iter().for_each(|Comparison { seed, sampled, counted, .. }| {
-        println!("  seed {seed}: {sampled:?}, counted {counted:?}")
-    });
-    !among.is_empty() && bad.len() as f64 <= (max_share * among.len() as f64).ceil()
+    let describe =
+        |one: &&Comparison| (one.seed, format!("sampled {:?}, counted {:?}", one.sampled, one.counted));
+    let bad: Vec<_> = among.iter().filter(|one| is_bad(one)).map(describe).collect();
+    are_rare(what, &bad, among.len(), max_share)
 }
 
 fn compare(generated: &Generated, messages: f64) -> Comparison {
