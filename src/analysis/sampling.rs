@@ -233,7 +233,7 @@ impl<'a> FaultSampler<'a> {
         let negligible = (MINOR_SHARE * by_faults).max(self.lowest_limit());
         // In a large cluster, the fewest runs of the classes have taken longer than the usual effort.
         let usual = self.effort.usual.max(SHARE_OF_EXTRAPOLATION * self.trials.spent());
-        let at_most = self.effort.extended(usual).max(usual);
+        let at_most = Effort::EXTENSION * usual;
         let aim = Aim { negligible, decisive: by_faults, countable, usual, at_most };
         let time = self.ordinary_time(frequent, classes);
         let extrapolated = extrapolate(self.scenario, &time, aim, &mut self.trials)?;

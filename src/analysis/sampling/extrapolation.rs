@@ -35,8 +35,9 @@ const AIMED_COUNT: f64 = 60.0;
 const ENOUGH_TO_COUNT: f64 = 5.0;
 /// The line goes through the levels nearest to reality, until their rates differ by this factor.
 const FITTED_RANGE: f64 = 30.0;
-/// A level has at most this share of the rate with the worst luck. Otherwise the cluster hardly gets time to recover.
-const MAX_SHARE_OF_WORST: f64 = 0.03;
+/// The second level aims at this share of the rate with the worst luck at most, and each further one at half of that. So
+/// the levels differ, even where their time could count more than the cluster has time to recover from.
+const FIRST_SHARE_OF_WORST: f64 = 0.25;
 /// Three short outages in a row are a false positive in about this share of their phases.
 const SHARE_IN_PHASE: f64 = 0.1;
 /// The upper limit lets the rest of the line fall this share less. Coincidences that need fewer mishaps, but also a rare
@@ -44,6 +45,8 @@ const SHARE_IN_PHASE: f64 = 0.1;
 const HIDDEN_FALL: f64 = 0.15;
 /// A cluster that is out of service for more of the time has hardly a node left to lose.
 const MAX_SHARE_LOST: f64 = 0.8;
+/// If it is for this share without any false positive, it has lost nodes before.
+const LOST_BEFORE: f64 = 0.1;
 /// If it is out of service even above this power, bad luck is not the reason.
 const NEARLY_REAL: f64 = 0.9;
 
@@ -165,7 +168,8 @@ impl<'a> Ladder<'a> {
 
     /// Adds levels with less and less bad luck until the aim is reached.
     fn climb(&mut self, aim: Aim) -> Result<Option<Extrapolated>, Error> {
-        let (mut power, mut cpu_time) = (FIRST_POWER, FIRST_SHARE * aim.usual);
+        let (mut power, mut cpu_time, mut highest_share) =
+            (FIRST_POWER, FIRST_SHARE * aim.usual, FIRST_SHARE_OF_WORST);
         for _ in 0..MAX_LEVELS {
             let count = self.add_level(power, cpu_time)?;
             if count.is_some() {
@@ -179,7 +183,8 @@ impl<'a> Ladder<'a> {
             {
                 break;
             }
-            power = self.next_power(cpu_time);
+            power = self.next_power(cpu_time, highest_share);
+            highest_share /= 2.0;
         }
         let nearest = self.levels.iter().find(|level| level.count() > 0.0);
         let with_faults = nearest.map_or(0.0, |level| level.with_faults / level.count());
@@ -225,11 +230,10 @@ impl<'a> Ladder<'a> {
                 Some(&self.luck),
             )?;
             level.with_faults += run.value * run.share_with_faults;
-            level.runs.push(CountAt {
-                position: power,
-                count: run.value,
-                time: length * (1.0 - run.share_lost),
-            });
+            // What was lost in the warm-up can be all that could be lost.
+            let says_nothing = run.value == 0.0 && run.share_lost > LOST_BEFORE;
+            let time = if says_nothing { 0.0 } else { length * (1.0 - run.share_lost) };
+            level.runs.push(CountAt { position: power, count: run.value, time });
         }
         let expected = f64::from(runs) * (self.unmeasured() + length) * self.expected_cost();
         self.slowdown = (self.trials.spent() - spent) / expected;
@@ -287,13 +291,13 @@ impl<'a> Ladder<'a> {
     }
 
     /// The power at which this CPU time is expected to count enough. It is never far from those that were tried.
-    fn next_power(&self, cpu_time: f64) -> f64 {
+    fn next_power(&self, cpu_time: f64, highest_share: f64) -> f64 {
         let (Some(highest), Some(lowest)) = (self.levels.first(), self.levels.last()) else {
             return (2.0 * self.broken_at).min(self.broken_at.midpoint(1.0));
         };
         let (runs, length) = self.runs_within(cpu_time);
         let worst = self.watched_nodes() / self.trials.spacing.reaction;
-        let rate = (AIMED_COUNT / (f64::from(runs) * length)).min(MAX_SHARE_OF_WORST * worst);
+        let rate = (AIMED_COUNT / (f64::from(runs) * length)).min(highest_share * worst);
         let power = self.trend().position_of(rate);
         power.min(2.0 * highest.power).min(1.0).max(lowest.power.midpoint(self.broken_at))
     }

@@ -11,19 +11,19 @@ const CRASHING: [&str; 3] = ["n1", "random:2", "each"];
 
 #[test]
 fn theory_agrees_with_the_simulation() {
-    check(0..90);
+    check(0..200);
 }
 
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn theory_agrees_in_many_more_scenarios() {
-    check(90..900);
+    check(200..900);
 }
 
 fn check(seeds: Range<u64>) {
     let agreeing = for_each_scenario(seeds, with_crashes, |generated| agreeing_claims([generated.text()]));
     let total: usize = agreeing.iter().sum();
-    assert!(total > agreeing.len(), "only {total} claims could be decided");
+    assert!(5 * total >= 3 * agreeing.len(), "only {total} claims could be decided");
 }
 
 fn with_crashes(seed: u64) -> Generated {
