@@ -103,7 +103,7 @@ impl From<Bounds> for Estimate {
 }
 
 /// The probability that a two-sided 95 % interval leaves out on each side.
-const TAIL: f64 = 0.025;
+pub(crate) const TAIL: f64 = 0.025;
 
 /// With fewer runs, the variance between them is too uncertain to correct an exact interval.
 const ENOUGH_RUNS: usize = 10;

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::RunRecord;
-use crate::base::statistics::{self, Bounds};
+use crate::base::statistics::{self, Bounds, Interval, TAIL};
 
 /// How fast a count grows in the whole cluster, in a time that is long enough for all rare faults.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -66,9 +66,11 @@ impl LongTermRate {
     pub(crate) fn of_runs(records: &[RunRecord]) -> Option<LongTermRate> {
         /// A cluster that is out of service for more of the time has fewer false positives for that reason.
         const MAX_SHARE_LOST: f64 = 0.1;
+        /// One false positive in a short run says little. So a count must be this unlikely to refute a rate.
+        const BEYOND_DOUBT: f64 = 0.001;
         let sampled = records.first()?.long_term.as_deref()?;
         let (RateSource::Sampled { covers_runs, is_covered_by_runs, .. }, Some(counted)) =
-            (sampled.source, sampled.counted_in(records))
+            (sampled.source, sampled.counted_in(records, BEYOND_DOUBT))
         else {
             return Some(sampled.clone());
         };
@@ -79,7 +81,7 @@ impl LongTermRate {
         let source = RateSource::Counted;
         Some(match is_too_low || is_too_high {
             true => LongTermRate {
-                per_s: counted,
+                per_s: sampled.counted_in(records, TAIL)?,
                 extrapolated_per_s: 0.0,
                 causes: Vec::new(),
                 source,
@@ -89,15 +91,19 @@ impl LongTermRate {
         })
     }
 
-    /// The false positives per second in these runs. Those that one fault causes at once say no more than one.
-    fn counted_in(&self, records: &[RunRecord]) -> Option<Bounds> {
+    /// The false positives per second in these runs, with an interval that leaves out `tail` on each side. Those that one
+    /// fault causes at once say no more than one.
+    fn counted_in(&self, records: &[RunRecord], tail: f64) -> Option<Bounds> {
         let at_once = self.at_once.max(1.0);
         let bursts =
             |run: &RunRecord| ((run.outcome.false_positives as f64 / at_once).ceil() as u64, run.counted_s);
-        let rate = statistics::rate(&records.iter().map(bursts).collect::<Vec<_>>())?;
+        let bursts: Vec<(u64, f64)> = records.iter().map(bursts).collect();
+        let Interval { low, high } = statistics::expected_total_interval(&bursts, tail)?;
+        let (count, time) =
+            bursts.iter().fold((0.0, 0.0), |(count, time), run| (count + run.0 as f64, time + run.1));
         let false_positives: u64 = records.iter().map(|run| run.outcome.false_positives).sum();
-        let per_burst = if rate.count == 0 { at_once } else { false_positives as f64 / rate.count as f64 };
-        Some(Bounds { low: rate.interval.low, value: rate.value, high: rate.interval.high }.times(per_burst))
+        let per_burst = if count == 0.0 { at_once } else { false_positives as f64 / count };
+        Some(Bounds { low, value: count, high }.times(per_burst / time))
     }
 
     /// The rate of the cluster in this many days.
