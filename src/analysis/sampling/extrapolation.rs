@@ -72,9 +72,8 @@ pub(super) struct Aim {
 }
 
 impl Aim {
-    fn is_reached(&self, rate: Bounds, cpu_time: f64) -> bool {
-        let is_decisive = rate.high >= self.decisive && rate.value < self.countable;
-        rate.high < self.negligible || cpu_time > if is_decisive { self.at_most } else { self.usual }
+    fn cpu_time_for(&self, rate: Bounds) -> f64 {
+        if rate.high >= self.decisive && rate.value < self.countable { self.at_most } else { self.usual }
     }
 }
 
@@ -178,9 +177,10 @@ impl<'a> Ladder<'a> {
             let can_count_reality = power == 1.0 && count.is_some_and(|count| count > 0.0);
             if can_count_reality || self.broken_at > NEARLY_REAL {
                 return Ok(None);
-            } else if self.has_found_limit()
-                && self.rate().is_some_and(|rate| aim.is_reached(rate, self.trials.spent() + cpu_time))
-            {
+            } else if self.rate().is_some_and(|rate| {
+                let is_negligible = rate.high < aim.negligible && self.has_found_limit();
+                is_negligible || self.trials.spent() + cpu_time > aim.cpu_time_for(rate)
+            }) {
                 break;
             }
             power = self.next_power(cpu_time, highest_share);
