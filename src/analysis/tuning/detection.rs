@@ -4,7 +4,6 @@ use super::assessment::Evaluator;
 use super::failure_experiment::{FailureExperiment, lasting_faults};
 use super::goals::DetectionGoal;
 use super::settings::{Setting, Settings};
-use crate::analysis::cost::RunCost;
 use crate::analysis::theory::Prediction;
 use crate::base::error::Error;
 use crate::base::statistics::{self, Bounds, observations_to_bound};
@@ -25,8 +24,9 @@ const HEARTBEATS_TO_SPREAD: f64 = 5.0;
 const LONGER_FAILURES: f64 = 8.0;
 /// This many times the crashes halve the width of an interval.
 const MORE_CRASHES: u64 = 4;
-/// They are multiplied again as long as they have taken less than this many seconds. A heavy tail of the latency needs thousands.
-const CHEAP: f64 = 0.2;
+/// They are multiplied again as long as they had fewer heartbeats, which take a fraction of a second. A heavy tail of the
+/// latency needs thousands of crashes.
+const FEW_HEARTBEATS: f64 = 500_000.0;
 /// An interval that is narrower than this factor is not worth more crashes.
 const NARROW: f64 = 1.03;
 
@@ -101,7 +101,8 @@ fn simulate_failures(
         experiment.count *= MORE_CRASHES;
         detection = simulate(experiment)?;
         let simulated = experiment.in_scenario(scenario);
-        is_affordable = RunCost::of(&simulated).seconds(simulated.replications, 1) < CHEAP;
+        let seconds = f64::from(simulated.replications) * simulated.duration.seconds();
+        is_affordable = f64::from(scenario.cluster().members) * seconds / scale.gap < FEW_HEARTBEATS;
     }
     Ok(detection)
 }

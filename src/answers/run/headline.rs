@@ -321,8 +321,7 @@ impl RunReport<'_> {
     fn leaderless_by_faults(&self) -> f64 {
         self.sum_over_runs(|run| {
             let leadership = run.leadership();
-            let at_start =
-                leadership.first_election_nanos.filter(|_| self.only_crashes_matter()).unwrap_or(0);
+            let at_start = if self.only_crashes_matter() { leadership.first_election_nanos } else { 0 };
             leadership.leaderless_nanos.saturating_sub(at_start) as f64 / 1e9
         })
     }

@@ -23,6 +23,7 @@ pub(super) struct Leaders {
     count_from: Time,
     /// These nodes, and since when they lead.
     leaders: BTreeMap<NodeId, Time>,
+    had_leader: bool,
     counted_until: Time,
     outcome: Leadership,
 }
@@ -30,7 +31,7 @@ pub(super) struct Leaders {
 impl Leaders {
     pub(super) fn new(count_from: Time) -> Leaders {
         let (leaders, outcome) = (BTreeMap::new(), Leadership::default());
-        Leaders { count_from, leaders, counted_until: Time::ZERO, outcome }
+        Leaders { count_from, leaders, had_leader: false, counted_until: Time::ZERO, outcome }
     }
 
     /// The node that became leader last.
@@ -47,7 +48,9 @@ impl Leaders {
         match (leads, role == ElectionRole::Leader) {
             (false, true) => {
                 self.count_time(now);
-                self.outcome.first_election_nanos.get_or_insert(self.outcome.leaderless_nanos);
+                if !std::mem::replace(&mut self.had_leader, true) {
+                    self.outcome.first_election_nanos = self.outcome.leaderless_nanos;
+                }
                 self.leaders.insert(node, now);
             }
             (true, false) => self.node_crashed(node, now),
@@ -106,7 +109,7 @@ mod tests {
         leaders.set_role(NodeId(2), ElectionRole::Leader, at(24));
         let expected = Leadership {
             leaderless_nanos: nanos(4),
-            first_election_nanos: Some(0),
+            first_election_nanos: 0,
             two_leaders_nanos: nanos(2),
             elections: 2,
             unnecessary_elections: 1,
