@@ -7,7 +7,7 @@ use crate::engine::control::RunControl;
 use crate::model::scenario::Scenario;
 
 /// The fewest runs and reaction times that the search for harmless lengths and the first trials take, for each fault that is
-/// rare. These are medians of the built-in systems in the built-in conditions.
+/// rare. These are rough: a search and a proof for each role, and two runs for each of about six classes.
 const RUNS_PER_FAULT: f64 = 25.0;
 const REACTIONS_PER_FAULT: f64 = 150.0;
 
