@@ -49,7 +49,7 @@ const MINOR_SHARE: f64 = 0.03;
 const MAIN_SHARE: f64 = 0.1;
 /// A count is precise to a third from this many false positives on. An extrapolation hardly is.
 const WORTH_COUNTING: f64 = 40.0;
-/// For a detector that learns, it can be far too high. A count without any of this many false positives shows that.
+/// For a detector that learns, an extrapolation can be far too high. Runs that expect this many can refute it.
 const WORTH_REFUTING: f64 = 4.0;
 /// An extrapolation may take this share of the time that the classes took.
 const SHARE_OF_EXTRAPOLATION: f64 = 0.5;

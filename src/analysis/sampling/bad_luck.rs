@@ -1,7 +1,7 @@
 //! Makes lost packets, late packets and harmless faults likelier: each probability p becomes p to a power between 0 and 1.
 //! The random timers of a protocol, such as its jitter, stay as they are.
 //!
-//! A false positive needs several mishaps at once, and their probabilities multiply. So the product is raised to the same
+//! A false positive needs several of them at once, and their probabilities multiply. So the product is raised to the same
 //! power, and the likeliest coincidence stays the likeliest. A common factor would not do that: it would favour many lost
 //! packets over one late packet, although the late one may be what happens in reality.
 
@@ -47,7 +47,7 @@ impl BadLuck {
 
     /// The network of the scenario with more lost and late packets.
     pub(super) fn in_network<'a>(&'a self, mut network: Network<'a>) -> Network<'a> {
-        // Nobody contacts a node with a probability of about e to the -fanout. Fewer messages raise that to the power.
+        // A round misses a node with a probability of about exp(-fanout). Keeping this share of the messages raises that, too.
         let kept = if self.has_random_partners { self.power } else { 1.0 };
         for (link, latency) in network.link_models().zip(&self.latencies) {
             let loss = 1.0 - kept * (1.0 - self.raised(link.loss));

@@ -3,7 +3,7 @@
 //! The engine simulates the ordinary time with so much [bad luck](super::bad_luck) that it can count them, and then with less
 //! and less. The logarithm of the rate falls in a nearly straight line with the power of the probabilities. That line is
 //! continued to the power 1, which is reality. With much bad luck, false positives get in each other's way and the line
-//! is too flat. So it errs on the safe side.
+//! is too flat, which is the safe side. It can also be too steep: see `HIDDEN_FALL`.
 
 use super::ORDINARY_LENGTH;
 use super::bad_luck::BadLuck;
@@ -19,7 +19,7 @@ use crate::model::scenario::Scenario;
 
 /// The first level turns a packet loss of 0.01 % into 10 %. Usual timeouts can count their false positives there.
 const FIRST_POWER: f64 = 0.25;
-/// If nothing happens even when this power makes every other packet go wrong, nothing ever will.
+/// This power turns that loss into more than half. If even that causes no false positive, the search ends.
 const LOWEST_POWER: f64 = 1.0 / 16.0;
 /// The first level gets this share of the effort. Each level at which the cluster works doubles that, so that seven fit.
 const FIRST_SHARE: f64 = 1.0 / 128.0;
@@ -40,14 +40,14 @@ const FITTED_RANGE: f64 = 30.0;
 const FIRST_SHARE_OF_WORST: f64 = 0.25;
 /// Three short outages in a row are a false positive in about this share of their phases.
 const SHARE_IN_PHASE: f64 = 0.1;
-/// The upper limit lets the rest of the line fall this share less. Coincidences that need fewer mishaps, but also a rare
+/// The upper limit lets the rest of the line fall this share less. Coincidences that need fewer losses, but also a rare
 /// phase, are hardly seen with bad luck. Without it they can be the most frequent ones.
 const HIDDEN_FALL: f64 = 0.15;
 /// A cluster that is out of service for more of the time has hardly a node left to lose.
 const MAX_SHARE_LOST: f64 = 0.8;
-/// If it is for this share without any false positive, it has lost nodes before.
+/// A run that is out of service for this share of its time, without a false positive, has lost nodes in its warm-up.
 const LOST_BEFORE: f64 = 0.1;
-/// If it is out of service even above this power, bad luck is not the reason.
+/// If a cluster is out of service even above this power, bad luck is not the reason.
 const NEARLY_REAL: f64 = 0.9;
 
 /// The false positives per second in reality.

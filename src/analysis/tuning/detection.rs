@@ -24,8 +24,8 @@ const HEARTBEATS_TO_SPREAD: f64 = 5.0;
 const LONGER_FAILURES: f64 = 8.0;
 /// This many times the crashes halve the width of an interval.
 const MORE_CRASHES: u64 = 4;
-/// They are multiplied again as long as they had fewer heartbeats, which take a fraction of a second. A heavy tail of the
-/// latency needs thousands of crashes.
+/// An experiment with fewer heartbeats takes a fraction of a second, so its crashes may be multiplied again. A heavy tail
+/// of the latency needs thousands of them.
 const FEW_HEARTBEATS: f64 = 500_000.0;
 /// An interval that is narrower than this factor is not worth more crashes.
 const NARROW: f64 = 1.03;
