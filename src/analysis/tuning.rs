@@ -9,8 +9,10 @@ mod failure_experiment;
 mod goals;
 mod search;
 mod settings;
+#[cfg(test)]
+mod tests;
 
-pub(crate) use assessment::{Candidate, Evaluator, Precision, Risks};
+pub(crate) use assessment::{Candidate, Evaluator, Risks};
 pub use goals::{DetectionGoal, FalsePositivesGoal, MessagesGoal};
 pub(crate) use goals::{GoalKind, Goals};
 pub(crate) use search::{Advice, Tuning, tune};

@@ -3,13 +3,13 @@
 use super::{ConditionsInput, ScenarioInput, Workspace};
 use crate::analysis::runner::{Plan, RunId, Runner};
 use crate::analysis::sampling::{Effort, FaultSampler};
-use crate::analysis::tuning::{Evaluator, Goals, Precision, Risks, Settings, Tuning, tune};
+use crate::analysis::tuning::{Evaluator, Goals, Risks, Settings, Tuning, tune};
 use crate::answers::formats::Report;
 use crate::answers::{tuning_report, write_tuning};
 use crate::base::config::Assignment;
 use crate::base::error::Error;
 use crate::base::units::time::Span;
-use crate::model::metrics::{RunRecord, Survival};
+use crate::model::metrics::RunRecord;
 use crate::model::scenario::{Scenario, built_in};
 
 pub(super) struct TuneCommand {
@@ -73,7 +73,7 @@ impl TuneCommand {
             let changed = |document| self.settings.read(&document, &tuning.chosen.setting.assignments);
             // A value of --set may only fit the scenario's own network.
             let Ok(scenario) = input.document().and_then(changed) else { continue };
-            let risks = steps.sample(&scenario, Effort::VALUE_ONLY, false)?;
+            let risks = steps.risks(&scenario, Effort::VALUE_ONLY)?;
             tuning.elsewhere.push((name, risks.false_positives.per_s.value));
         }
         Ok(())
@@ -95,34 +95,17 @@ impl Evaluator for Steps<'_> {
         if result.needs_more_runs { Err(self.workspace.no_results()) } else { Ok(result.records) }
     }
 
-    fn risks(
-        &mut self,
-        scenario: &Scenario,
-        precision: Precision,
-        limit: Option<f64>,
-    ) -> Result<Risks, Error> {
-        match precision {
-            Precision::Full => self.sample(scenario, Effort { limit, ..Effort::FULL }, true),
-            Precision::Rough => self.sample(scenario, Effort { limit, ..Effort::ROUGH }, false),
-        }
+    fn risks(&mut self, scenario: &Scenario, effort: Effort) -> Result<Risks, Error> {
+        self.count += 1;
+        self.workspace.sample(RunId { combination: self.count, run: 0 }, scenario, |control| {
+            Risks::of(FaultSampler::new(scenario, effort, control))
+        })
     }
 
     fn survives(&mut self, scenario: &Scenario, length: Span) -> Result<bool, Error> {
         self.count += 1;
         self.workspace.sample(RunId { combination: self.count, run: 0 }, scenario, |control| {
             FaultSampler::new(scenario, Effort::FULL, control).survives(length.seconds())
-        })
-    }
-}
-
-impl Steps<'_> {
-    fn sample(&mut self, scenario: &Scenario, effort: Effort, with_survival: bool) -> Result<Risks, Error> {
-        self.count += 1;
-        self.workspace.sample(RunId { combination: self.count, run: 0 }, scenario, |control| {
-            let mut sampler = FaultSampler::new(scenario, effort, control);
-            let false_positives = sampler.rate()?;
-            let survival = if with_survival { sampler.survival()? } else { Survival::default() };
-            Ok(Risks { false_positives, survival, cost: sampler.spent() })
         })
     }
 }

@@ -44,7 +44,7 @@ const SHARE_IN_PHASE: f64 = 0.1;
 /// phase, are hardly seen with bad luck. Without it they can be the most frequent ones.
 const HIDDEN_FALL: f64 = 0.15;
 /// A cluster that is out of service for more of the time has hardly a node left to lose.
-const MAX_SHARE_LOST: f64 = 0.8;
+const SHARE_LOST_IF_BROKEN: f64 = 0.8;
 /// A run that is out of service for this share of its time, without a false positive, has lost nodes in its warm-up.
 const LOST_BEFORE: f64 = 0.1;
 /// If a cluster is out of service even above this power, bad luck is not the reason.
@@ -238,7 +238,7 @@ impl<'a> Ladder<'a> {
         let expected = f64::from(runs) * (self.unmeasured() + length) * self.expected_cost();
         self.slowdown = (self.trials.spent() - spent) / expected;
         let in_service = level.runs.iter().map(|run| run.time).sum::<f64>() / (f64::from(runs) * length);
-        if in_service < 1.0 - MAX_SHARE_LOST {
+        if in_service < 1.0 - SHARE_LOST_IF_BROKEN {
             self.broken_at = self.broken_at.max(power);
             return Ok(None);
         }

@@ -103,8 +103,8 @@ impl OrdinaryTime {
 }
 
 impl HarmlessFaults {
-    fn length_at(&self, level: f64) -> f64 {
-        length_of(&self.members.trial(0, level))
+    fn length_at(&self, quantile: f64) -> f64 {
+        length_of(&self.members.trial(0, quantile))
     }
 
     /// Bad luck raises the probability that a heartbeat of a target meets one of these faults.

@@ -1,7 +1,7 @@
 //! Finds the longest fault that causes no false positive.
 
 use super::exposure::Exposure;
-use super::trials::RunKey;
+use super::trials::{RunKey, Spacing};
 use super::{FaultSampler, LONGEST_TRIAL};
 use crate::base::error::Error;
 use crate::base::units::numbers::round_to_two_digits;
@@ -28,6 +28,9 @@ const SHARE_OF_PROOF: f64 = 1.0 / 32.0;
 /// A proof has at least this many trials for each second of effort. With more than the maximum, the margin is below a step.
 const MIN_TRIALS_PER_SECOND: f64 = 64.0;
 const MAX_TRIALS: f64 = 256.0;
+/// A detector can need this many reaction times to learn, before every trial. Then a proof has few, and a wide margin.
+const SLOW_LEARNING: f64 = 64.0;
+const TRIALS_AFTER_SLOW_LEARNING: usize = 8;
 /// A monitor with this many members has one of them in about every phase.
 const MEMBERS_FOR_ALL_PHASES: u32 = 8;
 
@@ -99,8 +102,11 @@ impl FaultSampler<'_> {
 
     /// How many trials must show that a length is harmless.
     fn trials_of_proof(&self) -> usize {
-        let affordable =
-            self.trials.affordable(SHARE_OF_PROOF * self.effort.proof) / self.trials.spacing.reaction;
+        let Spacing { warmup, reaction, .. } = self.trials.spacing;
+        if warmup > SLOW_LEARNING * reaction {
+            return TRIALS_AFTER_SLOW_LEARNING;
+        }
+        let affordable = self.trials.affordable(SHARE_OF_PROOF * self.effort.proof) / reaction;
         affordable.clamp(MIN_TRIALS_PER_SECOND * self.effort.proof, MAX_TRIALS) as usize
     }
 

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::detection::{self, Detection};
 use super::goals::{GoalKind, Goals};
 use super::settings::{Setting, Settings};
+use crate::analysis::sampling::{Effort, FaultSampler};
 use crate::base::error::Error;
 use crate::base::statistics::Bounds;
 use crate::base::units::time::Span;
@@ -17,27 +18,25 @@ use crate::model::scenario::Scenario;
 const TIMEOUTS_TO_SETTLE: f64 = 4.0;
 /// With this many heartbeats of each node, one more or less changes the messages by a third of a percent.
 const BASELINE_HEARTBEATS: f64 = 300.0;
+/// A rough count is rarely this many times too high, however wide its interval is: an unbiased estimate is in at most one
+/// of ten cases. So a setting that misses a goal by more is not worth the full effort.
+const ROUGH_ERROR: f64 = 10.0;
 
 /// Simulates for a search.
 pub(crate) trait Evaluator {
     /// All runs of a scenario.
     fn runs(&mut self, scenario: Scenario) -> Result<Vec<RunRecord>, Error>;
 
-    /// What fault sampling shows. It tries to decide whether the false positives per second are below `limit`.
-    fn risks(
-        &mut self,
-        scenario: &Scenario,
-        precision: Precision,
-        limit: Option<f64>,
-    ) -> Result<Risks, Error>;
+    /// What fault sampling shows.
+    fn risks(&mut self, scenario: &Scenario, effort: Effort) -> Result<Risks, Error>;
 
     /// Roughly whether every node survives a pause and an outage of this length.
     fn survives(&mut self, scenario: &Scenario, length: Span) -> Result<bool, Error>;
 }
 
-/// Whether results only guide the search, or are an answer.
+/// Whether results are precise enough for a recommendation. The limits of rough ones hold too, but are wider.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Precision {
+pub(super) enum Precision {
     Rough,
     Full,
 }
@@ -46,13 +45,18 @@ pub(crate) enum Precision {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Risks {
     pub false_positives: LongTermRate,
-    /// A rough result does not have it.
     pub survival: Survival,
     /// The estimated CPU time that it took, in seconds.
     pub cost: f64,
 }
 
 impl Risks {
+    /// Samples the faults.
+    pub(crate) fn of(mut sampler: FaultSampler<'_>) -> Result<Risks, Error> {
+        let (false_positives, survival) = (sampler.rate()?, sampler.survival()?);
+        Ok(Risks { false_positives, survival, cost: sampler.spent() })
+    }
+
     /// Whether a search should sample as few settings as it can.
     pub(crate) fn is_expensive(&self) -> bool {
         /// Users wait for a search of a few steps that take this many seconds, but not for a dozen.
@@ -76,8 +80,8 @@ impl Baseline {
     /// Whether the cluster works at all. Otherwise a fault finds nothing to harm, and seems to be survived.
     pub(crate) fn works(&self) -> bool {
         /// Heavy packet loss costs a working cluster a few percent of its time. The rate of false positives shows that.
-        const MAX_SHARE_LOST: f64 = 0.05;
-        self.leaderless.max(self.marked_down) < MAX_SHARE_LOST
+        const TOLERATED_SHARE_LOST: f64 = 0.05;
+        self.leaderless.max(self.marked_down) < TOLERATED_SHARE_LOST
     }
 }
 
@@ -136,7 +140,15 @@ impl<'a> Assessor<'a> {
     }
 
     pub(super) fn candidate(&mut self, setting: &Setting) -> Result<Candidate, Error> {
-        let (detection, mut risks) = (self.detection(setting)?, self.risks(setting, Precision::Full)?);
+        self.candidate_with(setting, Precision::Full)
+    }
+
+    pub(super) fn candidate_with(
+        &mut self,
+        setting: &Setting,
+        precision: Precision,
+    ) -> Result<Candidate, Error> {
+        let (detection, mut risks) = (self.detection(setting)?, self.risks(setting, precision)?);
         let baseline = self.baseline(setting)?;
         if !baseline.works() {
             risks.survival = Survival::default();
@@ -160,9 +172,14 @@ impl<'a> Assessor<'a> {
         let limit = self.rate_limit();
         // In a large cluster, even the fewest runs take long. A rough result would hardly be faster.
         let is_slow = self.risks.get(&(Vec::new(), Precision::Full)).is_some_and(Risks::is_expensive);
-        let precision = if is_slow { Precision::Full } else { precision };
+        let is_known = self.risks.contains_key(&(setting.assignments.clone(), Precision::Full));
+        let precision = if is_slow || is_known { Precision::Full } else { precision };
+        let effort = match precision {
+            Precision::Full => Effort::FULL,
+            Precision::Rough => Effort::ROUGH,
+        };
         remembered(&mut self.risks, (setting.assignments.clone(), precision), || {
-            self.evaluator.risks(&self.settings.with(&setting.assignments)?, precision, limit)
+            self.evaluator.risks(&self.settings.with(&setting.assignments)?, Effort { limit, ..effort })
         })
     }
 
@@ -206,7 +223,10 @@ impl<'a> Assessor<'a> {
     pub(super) fn shortfall(&mut self, setting: &Setting) -> Result<Bounds, Error> {
         let mut factor = Bounds { low: 0.0, value: 0.0, high: 0.0 };
         if let Some(limit) = self.rate_limit() {
-            factor = self.risks(setting, Precision::Rough)?.false_positives.per_s.times(1.0 / limit);
+            let LongTermRate { mut per_s, extrapolated_per_s, .. } =
+                self.risks(setting, Precision::Rough)?.false_positives;
+            per_s.low = per_s.low.max((per_s.value - extrapolated_per_s) / ROUGH_ERROR);
+            factor = per_s.times(1.0 / limit);
         }
         if let Some(goal) = self.goals.survival {
             let needed = match self.survives(setting, goal)? {

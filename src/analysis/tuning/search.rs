@@ -5,7 +5,7 @@
 //!    shortest one that is safe enough.
 //! 3. If that fails, the interval is halved. Only a goal for messages makes it longer.
 
-use super::assessment::{Assessor, Candidate, Evaluator};
+use super::assessment::{Assessor, Candidate, Evaluator, Precision};
 use super::goals::{GoalKind, Goals};
 use super::settings::{Setting, Settings};
 use crate::base::error::Error;
@@ -104,6 +104,7 @@ pub(crate) fn tune(
         nearest_interval: None,
     };
     let current = search.assessor.candidate(&settings.unchanged()?)?;
+    let mut precision = Precision::Full;
     let (advice, setting) = if goals.count() == 0 {
         (if current.baseline.works() { Advice::Keep } else { Advice::CheckFailed }, current.setting.clone())
     } else if current.misses(&goals).is_empty() && settings.allows_current() {
@@ -113,12 +114,15 @@ pub(crate) fn tune(
     } else if let Some(found) = search.instead_of(&current)? {
         (Advice::Change, found)
     } else {
-        (
-            Advice::NoSetting,
-            search.nearest.take().map_or_else(|| current.setting.clone(), |nearest| nearest.setting),
-        )
+        let nearest = search.nearest.take();
+        // The shortest intervals take longest to simulate, and no rate could make up for the detection time.
+        if nearest.as_ref().is_some_and(|nearest| nearest.is_too_slow) {
+            precision = Precision::Rough;
+        }
+        (Advice::NoSetting, nearest.map_or_else(|| current.setting.clone(), |nearest| nearest.setting))
     };
-    let (chosen, scenario) = (search.assessor.candidate(&setting)?, settings.with(&setting.assignments)?);
+    let chosen = search.assessor.candidate_with(&setting, precision)?;
+    let scenario = settings.with(&setting.assignments)?;
     let mut tuning = Tuning {
         goals,
         advice,

@@ -65,7 +65,7 @@ impl LongTermRate {
     /// The rate that the first run carries, unless the runs have refuted it. A plain run overrules every shortcut.
     pub(crate) fn of_runs(records: &[RunRecord]) -> Option<LongTermRate> {
         /// A cluster that is out of service for more of the time has fewer false positives for that reason.
-        const MAX_SHARE_LOST: f64 = 0.1;
+        const NEGLIGIBLE_SHARE_LOST: f64 = 0.1;
         /// One false positive in a short run says little. So a count must be this unlikely to refute a rate.
         const BEYOND_DOUBT: f64 = 0.001;
         let sampled = records.first()?.long_term.as_deref()?;
@@ -75,7 +75,7 @@ impl LongTermRate {
             return Some(sampled.clone());
         };
         let is_in_service =
-            records.iter().all(|run| run.share_out_of_service(sampled.members) < MAX_SHARE_LOST);
+            records.iter().all(|run| run.share_out_of_service(sampled.members) < NEGLIGIBLE_SHARE_LOST);
         let is_too_low = covers_runs && counted.low > sampled.per_s.high;
         let is_too_high = is_covered_by_runs && is_in_service && counted.high < sampled.per_s.low;
         let source = RateSource::Counted;

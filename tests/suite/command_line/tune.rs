@@ -287,3 +287,18 @@ fn a_silence_in_a_log_rules_out_a_shorter_timeout() {
         assert!(name.is_some_and(|name| name.starts_with(cause)), "{result}");
     }
 }
+
+/// Late heartbeats withdraw verdicts, so 400 crashes leave the upper limit of the p99 far above the goal.
+#[test]
+fn a_goal_that_can_be_met_is_met_in_spite_of_heavy_jitter() {
+    let reply = |number: u32| {
+        // The golden ratio spreads the shares evenly. The tail is that of a Pareto distribution.
+        let milliseconds = (20.0 / (f64::from(number) * 0.618_033_988_7).fract()).min(3000.0);
+        format!("64 bytes from 10.0.0.2: icmp_seq={number} ttl=62 time={milliseconds:.1} ms\n")
+    };
+    let file = scratch("tune-jitter").join("log");
+    fs::write(&file, (1..=3600).map(reply).collect::<String>()).expect("the log can be written");
+    let result =
+        result(&format!("measured-network --nodes 20 --in quiet --detect 3s --ping {}", utf8(&file)));
+    assert_eq!(result["recommendation"]["detection"]["met"], true, "{result}");
+}
