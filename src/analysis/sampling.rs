@@ -63,7 +63,7 @@ const SHARE_OF_RUN: f64 = 0.01;
 const LONGEST_TRIAL: MinMax = MinMax { min: 16.0, max: 1024.0 };
 const ORDINARY_LENGTH: MinMax = MinMax { min: 2.0, max: 4096.0 };
 /// Runs in which the cluster is out of service for more of the time are repeated, shorter by the factor below.
-const MAX_SHARE_LOST: f64 = 0.5;
+const SHARE_LOST_IF_TOO_LONG: f64 = 0.5;
 const SHORTER_RUNS: f64 = 4.0;
 const LOSSES_IN_A_ROW: &str = "lost or late heartbeats in a row";
 
@@ -98,6 +98,11 @@ impl Effort {
     /// count something rare, and ten times as many would only be worth the wait for a goal.
     fn extended(&self, first_look: f64) -> f64 {
         (Effort::EXTENSION * self.usual.max(first_look)).min(self.at_most)
+    }
+
+    /// The usual seconds of an extrapolation. In a large cluster, the `first_look` alone takes longer than the usual effort.
+    fn for_extrapolation(&self, first_look: f64) -> f64 {
+        self.usual.max(SHARE_OF_EXTRAPOLATION * first_look)
     }
 
     fn is_enough(&self, rate: Bounds, spent: f64, first_look: f64) -> bool {
@@ -214,7 +219,7 @@ impl<'a> FaultSampler<'a> {
             length /= SHORTER_RUNS;
             let is_shortest =
                 length < ordinary.period().max(ORDINARY_LENGTH.min * self.trials.spacing.reaction);
-            if is_shortest || ordinary.share_lost() < MAX_SHARE_LOST {
+            if is_shortest || ordinary.share_lost() < SHARE_LOST_IF_TOO_LONG {
                 return Ok(ordinary);
             }
         }
@@ -231,8 +236,7 @@ impl<'a> FaultSampler<'a> {
         let countable = if learns { WORTH_REFUTING } else { WORTH_COUNTING }
             / self.trials.affordable(self.effort.extended(0.0));
         let negligible = (MINOR_SHARE * by_faults).max(self.lowest_limit());
-        // In a large cluster, the fewest runs of the classes have taken longer than the usual effort.
-        let usual = self.effort.usual.max(SHARE_OF_EXTRAPOLATION * self.trials.spent());
+        let usual = self.effort.for_extrapolation(self.trials.spent());
         let at_most = Effort::EXTENSION * usual;
         let aim = Aim { negligible, decisive: by_faults, countable, usual, at_most };
         let time = self.ordinary_time(frequent, classes);

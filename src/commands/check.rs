@@ -95,7 +95,7 @@ fn faults_text(faults: &[FaultConfig]) -> String {
     }
     let texts = kinds.into_iter().map(|(kind, count)| match count {
         1 => kind.to_owned(),
-        _ => format!("{kind} ({count} faults)"),
+        _ => format!("{kind} ({count} of them)"),
     });
     let text = texts.collect::<Vec<_>>().join(", ");
     if text.is_empty() { "none".to_owned() } else { text }

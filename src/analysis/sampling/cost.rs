@@ -42,8 +42,9 @@ impl SamplingCost {
         let (of_stretch, of_trials) =
             (with(ordinary.frequent, stretch), with(Vec::new(), trials.max(stretch)));
         let first_look = FIRST_ORDINARY_RUNS as f64 * of_stretch.seconds(1, 1) + of_trials.seconds(1, 1);
-        // The slower a run is, the further the precision is from being reached in the usual time.
-        let refinement = first_look.clamp(Effort::FULL.usual, Effort::FULL.at_most);
-        SamplingCost { seconds: first_look + refinement, memory_bytes: of_stretch.memory_bytes }
+        let extrapolation = Effort::FULL.for_extrapolation(first_look);
+        // Most rates need the extension, because the faults that matter are long and rare.
+        let seconds = first_look + extrapolation + Effort::FULL.extended(first_look);
+        SamplingCost { seconds, memory_bytes: of_stretch.memory_bytes }
     }
 }
