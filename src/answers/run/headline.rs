@@ -339,7 +339,9 @@ impl RunReport<'_> {
 
     /// A total time per partition or crash if nothing else can cause it, and otherwise as a share of all time.
     pub(super) fn time_per_fault(&self, total: f64) -> String {
-        let crashes = self.total(Metric::Crashes);
+        /// A smaller share has too many zeros to be read.
+        const SMALLEST_SHARE: f64 = 1e-5;
+        let (crashes, share) = (self.total(Metric::Crashes), total / self.sum_over_runs(|run| run.counted_s));
         if self.has_only_partitions()
             && self.planned_faults() > 0.0
             && !self.scenario.network.can_lose_messages()
@@ -347,8 +349,10 @@ impl RunReport<'_> {
             format!("{} per partition", short_duration(total / self.planned_faults()))
         } else if self.only_crashes_matter() {
             format!("{} per crash", short_duration(total / crashes))
+        } else if share < SMALLEST_SHARE {
+            format!("{} per run", short_duration(total / self.sum_over_runs(|_| 1.0)))
         } else {
-            format!("{} of the time", percent(total / self.sum_over_runs(|run| run.counted_s)))
+            format!("{} of the time", percent(share))
         }
     }
 
