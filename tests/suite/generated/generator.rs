@@ -223,7 +223,7 @@ const LASTING_TIMINGS: &[&str] = &[
     "mtbf = <'1m'|'10m'|'2h'|'1d'>, for = <'100ms'|'900ms'|'2s'|'7s'|'25s'>",
     "mtbf = <'30s'|'10m'|'10m'|'2h'>, for = <{ kind = 'exponential', mean = '700ms' }\
      |{ kind = 'uniform', min = '300ms', max = '1400ms' }|{ kind = 'log-normal', median = '500ms', p99 = '10s' }>",
-    "<every = '35s'|at = { between = ['0s', '70s'] }, every = '70s'>, for = <'900ms'|'2s'|'7s'>",
+    "<every = '35s'|at = { between = ['0s', '70s'] }, every = '70s'|at = '4m', every = '350s'>, for = <'900ms'|'2s'|'7s'>",
 ];
 
 /// Settings with which false positives are too rare for a few runs, and networks that cause some.
@@ -231,6 +231,7 @@ const FOR_LONG_TERM: &[&str] = &[
     "detector.timeout = <'4500ms'|'6500ms'>",
     "detector.misses = <4|6>",
     "detector.acceptable_pause = '3s'",
+    "cluster.nodes = <3|6|16>",
     "network.loss = <0.002|0.02|0.05|0.1>",
     "network.bursts = { good_to_bad = <0.0001|0.002>, bad_to_good = <0.3|0.6> }",
     "conditions = <'rack'|'zone'|'busy'|'wan'>",

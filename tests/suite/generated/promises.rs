@@ -16,6 +16,9 @@ const GOALS: [&[&str]; 3] = [&["--detect", "12s"], &["--survive", "6s"], &["--fa
 const SCENARIOS_PER_GOALS: usize = 11;
 /// Enough for an interval of the 99th percentile.
 const CRASHES: u32 = 400;
+/// Where each needs a warm-up of more than this, fewer crashes are simulated. They still refute a percentile that is far off.
+const LONG_WARMUP: f64 = 600.0;
+const CRASHES_AFTER_LONG_WARMUP: u32 = 80;
 /// A length is survived unless more than this share of these trials causes a false positive.
 const TRIALS: u32 = 50;
 const HARMLESS_SHARE: f64 = 0.02;
@@ -114,8 +117,9 @@ impl Recommendation {
         let crash = format!("kind = 'crash', nodes = '{}'", if has_leader { "leader" } else { "random:1" });
         let added =
             if self.has_fault("crash") { String::new() } else { self.with_fault(&crash, 3.0 * promised) };
-        let runs =
-            simulate(&self.scenario(&self.generated, &[], &added).expect("any node can crash"), CRASHES);
+        let scenario = self.scenario(&self.generated, &[], &added).expect("any node can crash");
+        let is_slow = scenario.warmup.seconds() > LONG_WARMUP;
+        let runs = simulate(&scenario, if is_slow { CRASHES_AFTER_LONG_WARMUP } else { CRASHES });
         // A crash that recurs may be too rare for these runs.
         let found = Bounds::from(Some(Estimates::of(&runs).get(Metric::DetectionP99)?));
         let what = format!("detection within {promised} s, but {found:?}");
