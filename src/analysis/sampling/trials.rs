@@ -20,8 +20,6 @@ use crate::model::scenario::Scenario;
 const TRIALS_PER_RUN: usize = 4;
 /// TCP tries again after at most this time.
 const LONGEST_BACKOFF: f64 = 120.0;
-/// Trials do not wait for a restart that takes longer. A node that is fenced may never return.
-const LONGEST_RESTART: f64 = 600.0;
 /// Beyond its timeout, a cluster needs about this many heartbeats: the last one, a vote, a report, and one that corrects it.
 const HEARTBEATS_TO_REACT: f64 = 4.0;
 /// Split votes rarely delay a leader for more rounds.
@@ -79,15 +77,15 @@ pub(super) struct Spacing {
 impl Spacing {
     pub(super) fn of(scenario: &Scenario) -> Spacing {
         let scale = scenario.time_scale();
-        let restart = scenario.restart_policy().map_or(Span::ZERO, |restart| restart.after + restart.takes);
-        let stays_away = restart.seconds() > LONGEST_RESTART;
-        let recovery = scale.recovery + if stays_away { 0.0 } else { restart.seconds() };
-        let reaction = scale.longest_timeout + recovery + HEARTBEATS_TO_REACT * scale.gap;
+        let reaction = scale.longest_timeout
+            + scale.recovery
+            + scale.restart.unwrap_or(0.0)
+            + HEARTBEATS_TO_REACT * scale.gap;
         // The next power of the square root of 2.
         let reaction = libm::exp2((2.0 * libm::log2(reaction)).ceil() / 2.0);
         let elections =
             if scenario.topology_properties().elects_leader { ROUNDS_OF_FIRST_ELECTION } else { 0.0 };
-        let remembers = stays_away || scenario.detector.kind.implementation().learns();
+        let remembers = scale.restart.is_none() || scenario.detector.kind.implementation().learns();
         Spacing { warmup: elections * reaction + scale.warmup, reaction, cycle: scale.cycle, remembers }
     }
 }

@@ -17,9 +17,6 @@ use crate::model::topologies::{DetectionModel, TopologyConfig};
 
 /// A 99th percentile has an upper limit from 368 crashes on.
 const MIN_CRASHES: u64 = 400;
-/// A verdict takes up to about this many heartbeats longer than the timeout: the last one may be on its way, and news
-/// must spread.
-const HEARTBEATS_TO_SPREAD: f64 = 5.0;
 /// If failures end undetected, they are tried again with this many times their length.
 const LONGER_FAILURES: f64 = 8.0;
 /// This many times the crashes halve the width of an interval.
@@ -87,13 +84,11 @@ fn simulate_failures(
         Statistic::Quantile(level @ ..1.0) => observations_to_bound(level).max(MIN_CRASHES),
         _ => MIN_CRASHES,
     };
-    let scale = scenario.time_scale();
-    let expected = scale.longest_timeout + HEARTBEATS_TO_SPREAD * scale.gap;
-    let mut experiment = FailureExperiment { failure, count, expected, statistic: goal.statistic };
+    let mut experiment = FailureExperiment { failure, count, longer_by: 1.0, statistic: goal.statistic };
     let mut detection = simulate(experiment)?;
     if detection.undetected > 0.0 && detection.time.high.is_infinite() {
         // The nodes may only have restarted too soon.
-        experiment.expected *= LONGER_FAILURES;
+        experiment.longer_by = LONGER_FAILURES;
         detection = simulate(experiment)?;
     }
     let mut is_affordable = true;
@@ -102,7 +97,8 @@ fn simulate_failures(
         detection = simulate(experiment)?;
         let simulated = experiment.in_scenario(scenario);
         let seconds = f64::from(simulated.replications) * simulated.duration.seconds();
-        is_affordable = f64::from(scenario.cluster().members) * seconds / scale.gap < FEW_HEARTBEATS;
+        is_affordable =
+            f64::from(scenario.cluster().members) * seconds / scenario.time_scale().gap < FEW_HEARTBEATS;
     }
     Ok(detection)
 }

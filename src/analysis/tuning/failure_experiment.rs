@@ -25,6 +25,9 @@ const TOO_RARE: f64 = 100.0;
 /// heartbeats for each crash that is needed.
 const HEARTBEATS_FOR_ELECTIONS: f64 = 400.0;
 
+/// A verdict takes up to about this many heartbeats longer than the timeout: the last one may be on its way, and news
+/// must spread.
+const HEARTBEATS_TO_SPREAD: f64 = 5.0;
 /// How long a failure lasts, in expected detection times. Split votes delay a new leader.
 const USUAL_LENGTH: f64 = 1.5;
 const LENGTH_WITH_ELECTION: f64 = 3.0;
@@ -43,8 +46,8 @@ pub(super) struct FailureExperiment {
     pub failure: Failure,
     /// The smallest number of failures.
     pub count: u64,
-    /// About the longest detection time.
-    pub expected: f64,
+    /// They last this many times as long as a detection should need.
+    pub longer_by: f64,
     pub statistic: Statistic,
 }
 
@@ -74,23 +77,25 @@ pub(super) fn lasting_faults(scenario: &Scenario) -> Vec<FaultConfig> {
 impl FailureExperiment {
     /// The scenario with these failures.
     pub(super) fn in_scenario(self, scenario: &Scenario) -> Scenario {
-        let (rounds, lasting) = (self.rounds(scenario), lasting_faults(scenario));
+        let (rounds, lasting, scale) =
+            (self.rounds(scenario), lasting_faults(scenario), scenario.time_scale());
+        let expected = self.longer_by * (scale.longest_timeout + HEARTBEATS_TO_SPREAD * scale.gap);
         let (runs, rounds_per_run) = match self.statistic {
-            // A node that an action has killed may not be back for another crash.
-            _ if scenario.restart_policy().is_some() => (rounds.count.min(self.count), 1),
+            // A node that an action has killed would not be back for another crash.
+            _ if scale.restart.is_none() => (rounds.count.min(self.count), 1),
             Statistic::Mean => (RUNS_FOR_MEAN, rounds.count.div_ceil(RUNS_FOR_MEAN)),
             Statistic::Quantile(_) => (RUNS_FOR_QUANTILE, rounds.count.div_ceil(RUNS_FOR_QUANTILE)),
         };
         let interval = scenario.heartbeat_timing().interval.seconds();
         // A crash that ended by itself would shorten the failover.
         let failover =
-            scenario.clients.map_or(0.0, |clients| self.expected + clients.delay_after_verdict().seconds());
-        let length = (rounds.length * self.expected).max(failover);
-        let recovery = scenario.time_scale().recovery;
+            scenario.clients.map_or(0.0, |clients| expected + clients.delay_after_verdict().seconds());
+        let length = (rounds.length * expected).max(failover);
+        let recovery = scale.recovery + scale.restart.unwrap_or(0.0);
         let window = start_window(scenario, &lasting, length, runs * rounds_per_run);
-        let busy = length + recovery + rounds.rest * self.expected + (window - interval);
+        let busy = length + recovery + rounds.rest * expected + (window - interval);
         let every = ((busy / interval).ceil() + HEARTBEATS_BETWEEN_ROUNDS) * interval;
-        let warmup = DETECTIONS_TO_SETTLE * self.expected + scenario.time_scale().warmup;
+        let warmup = DETECTIONS_TO_SETTLE * expected + scale.warmup;
         let duration = warmup + every * rounds_per_run as f64 - interval;
 
         let [warmup, window, every, length, duration] =
@@ -109,8 +114,9 @@ impl FailureExperiment {
             Rounds { nodes: Target::random(1), count: self.count, length: USUAL_LENGTH, rest: 0.0 };
         match scenario.topology_model().detection {
             _ if properties.elects_leader => {
-                let heartbeats =
-                    f64::from(cluster.members) * scenario.time_scale().heartbeats.max(MIN_HEARTBEATS);
+                let heartbeats = self.longer_by
+                    * f64::from(cluster.members)
+                    * scenario.time_scale().heartbeats.max(MIN_HEARTBEATS);
                 let count = self.count * ((HEARTBEATS_FOR_ELECTIONS / heartbeats) as u64).max(1);
                 Rounds {
                     nodes: Target::leader(),

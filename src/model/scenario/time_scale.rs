@@ -14,6 +14,8 @@ use crate::model::topologies::{DetectionModel, IntervalMode, WaitsFor};
 const USUAL_HEARTBEATS: u64 = 3;
 /// After this many heartbeats, every observer has heard from every node.
 const WARMUP_HEARTBEATS: f64 = 10.0;
+/// Experiments do not wait for a restart that takes longer. A node that is fenced may never return.
+const LONGEST_RESTART: f64 = 600.0;
 
 /// How fast a cluster is.
 #[derive(Clone, Copy, Debug)]
@@ -28,6 +30,8 @@ pub(crate) struct TimeScale {
     pub longest_timeout: f64,
     /// How long it takes until everything is as before, once heartbeats arrive again.
     pub recovery: f64,
+    /// How long a node is away after a verdict, if an action restarts it. `None` if it may not come back.
+    pub restart: Option<f64>,
     /// How long a cluster runs until its detectors behave as in the long term.
     pub warmup: f64,
     /// How many heartbeats or probes the timeout covers.
@@ -61,7 +65,18 @@ impl Scenario {
         let learning =
             if detector.learns() { detector.time_to_learn(Span::from_seconds(gap)).seconds() } else { 0.0 };
         let warmup = learning.max(WARMUP_HEARTBEATS * gap);
-        TimeScale { gap, cycle: gap.max(check), timeout, longest_timeout, recovery, warmup, heartbeats }
+        let restart = self.restart_policy().map_or(0.0, |restart| (restart.after + restart.takes).seconds());
+        let restart = (restart <= LONGEST_RESTART).then_some(restart);
+        TimeScale {
+            gap,
+            cycle: gap.max(check),
+            timeout,
+            longest_timeout,
+            recovery,
+            restart,
+            warmup,
+            heartbeats,
+        }
     }
 
     fn stated_timeouts(&self) -> MinMax {
