@@ -14,7 +14,6 @@ mod dissemination;
 pub(crate) mod history;
 mod leadership;
 pub(crate) mod message_counts;
-mod node_map;
 pub(crate) mod peak_load;
 mod restarts;
 pub(crate) mod run_outcome;
@@ -25,6 +24,7 @@ use std::rc::Rc;
 
 use super::protocol::cluster::{Cluster, NodeId, Pair};
 use super::protocol::followed::FollowedMembers;
+use super::protocol::node_map::NodeMap;
 use super::protocol::{Authority, Properties, Watches};
 use crate::base::units::time::{Span, Time};
 use availability::SplitBrain;
@@ -32,7 +32,6 @@ use crashes::OpenCrash;
 use history::{History, Status};
 pub(crate) use leadership::ElectionRole;
 use leadership::Leaders;
-use node_map::NodeMap;
 use run_outcome::{MissingCounts, Outcome, SampleOfMembers, WrongOpinion, WrongOpinionEnd};
 
 /// A node that is declared dead again within this time counts as flapping.
@@ -104,7 +103,7 @@ pub(crate) struct Scorer {
     /// The end of the warm-up. Results count from here on.
     count_from: Time,
     /// Opinions of all nodes that an observer has ever considered dead.
-    subjects: BTreeMap<NodeId, SubjectOpinions>,
+    subjects: NodeMap<Box<SubjectOpinions>>,
     /// All observers that have ever considered a node dead.
     declaring_observers: NodeMap<()>,
     /// Which nodes are down.
@@ -145,7 +144,7 @@ pub(crate) struct Scorer {
 
 impl Scorer {
     /// Memory in bytes per node.
-    pub(crate) const BYTES_PER_NODE: usize = 1 + size_of::<u32>();
+    pub(crate) const BYTES_PER_NODE: usize = 1 + size_of::<u32>() + size_of::<Option<Box<SubjectOpinions>>>();
     /// Memory in bytes per opinion that a node is dead, in trees that are two thirds full.
     pub(crate) const BYTES_PER_OPINION: usize =
         (2 * size_of::<NodeId>() + size_of::<OpinionTimes>() + size_of::<Time>()) * 3 / 2;
@@ -165,7 +164,7 @@ impl Scorer {
             counted_nodes,
             authority: properties.authority,
             count_from,
-            subjects: BTreeMap::new(),
+            subjects: NodeMap::table(),
             declaring_observers: NodeMap::default(),
             down: vec![false; cluster.nodes() as usize],
             restarted: BTreeMap::new(),
@@ -229,7 +228,7 @@ impl Scorer {
         self.end_verdict(pair, now);
         self.drop_opinion(pair, now);
         if self.has_failed(pair.subject) {
-            let opinions = self.subjects.entry(pair.subject).or_default();
+            let opinions = self.subjects.get_or_default(pair.subject);
             opinions.watched_since.insert(pair.observer, now);
         }
     }
@@ -237,7 +236,7 @@ impl Scorer {
     /// The opinion of an observer no longer counts. Its verdict for the cluster still does if the
     /// protocol has the authority.
     fn drop_opinion(&mut self, pair: Pair, now: Time) {
-        if let Some(opinions) = self.subjects.get_mut(&pair.subject) {
+        if let Some(opinions) = self.subjects.get_mut(pair.subject) {
             opinions.by_observer.remove(pair.observer);
         }
         if self.authority == Authority::FirstObserver {
@@ -254,11 +253,7 @@ impl Scorer {
 
     /// The subjects that an observer may have considered dead.
     fn subjects_of(&self, observer: NodeId) -> Vec<NodeId> {
-        if self.declaring_observers.contains(observer) {
-            self.subjects.keys().copied().collect()
-        } else {
-            Vec::new()
-        }
+        if self.declaring_observers.contains(observer) { self.subjects.nodes() } else { Vec::new() }
     }
 
     /// An observer starts to watch a subject.
@@ -313,9 +308,8 @@ impl Scorer {
         {
             self.close_crash(crash, observers, end);
         }
-        let subjects: Vec<NodeId> = self.subjects.keys().copied().collect();
-        for subject in subjects {
-            for observer in self.subjects[&subject].wrong_opinions.nodes() {
+        for subject in self.subjects.nodes() {
+            for observer in self.subjects.get_or_default(subject).wrong_opinions.nodes() {
                 self.end_wrong_opinion(Pair { observer, subject }, end, WrongOpinionEnd::RunEnded);
             }
             self.count_if_stuck_down(subject, end);
@@ -338,7 +332,9 @@ impl Scorer {
     fn sample_of_members(&self) -> SampleOfMembers {
         let (followed, entries) = (&self.followed, self.followed.count(self.counted_nodes));
         let variance = |of_subject: fn(&SubjectOpinions) -> u64| {
-            let count = |entry| self.subjects.get(&followed.member_at(entry)).map_or(0, of_subject);
+            let count = |entry| {
+                self.subjects.get(followed.member_at(entry)).map_or(0, |opinions| of_subject(opinions))
+            };
             let of_group = |entry: usize| {
                 let (weight, difference) =
                     (followed.weight_at(entry) as f64, count(entry).abs_diff(count(entry - 1)) as f64);

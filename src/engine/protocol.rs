@@ -13,6 +13,7 @@ mod fault;
 pub(crate) mod fault_effect;
 pub(crate) mod followed;
 mod latency;
+pub(crate) mod node_map;
 pub(crate) mod observers;
 pub(crate) mod opinion;
 pub(crate) mod payloads;

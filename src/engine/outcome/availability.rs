@@ -18,7 +18,7 @@ impl Scorer {
     /// have been withdrawn, so a new leader continues the verdict of the previous one.
     pub(crate) fn declare_dead(&mut self, pair: Pair, now: Time) {
         self.declaring_observers.insert(pair.observer, ());
-        let opinions = self.subjects.entry(pair.subject).or_default();
+        let opinions = self.subjects.get_or_default(pair.subject);
         let is_first = opinions.declared_by.is_empty();
         if opinions.declared_by.insert(pair.observer, ()).is_none() && self.is_mutual(pair) {
             self.add_split_brain_time(now);
@@ -31,7 +31,7 @@ impl Scorer {
 
     /// An observer withdraws its verdict. This also ends the verdicts of observers that have crashed.
     pub(crate) fn declare_alive(&mut self, pair: Pair, now: Time) {
-        if let Some(opinions) = self.subjects.get_mut(&pair.subject) {
+        if let Some(opinions) = self.subjects.get_mut(pair.subject) {
             opinions.drop_verdicts_of(&self.down);
         }
         self.end_verdict(pair, now);
@@ -39,7 +39,7 @@ impl Scorer {
 
     /// The verdict of one observer ends.
     pub(super) fn end_verdict(&mut self, pair: Pair, now: Time) {
-        let Some(opinions) = self.subjects.get_mut(&pair.subject) else { return };
+        let Some(opinions) = self.subjects.get_mut(pair.subject) else { return };
         let had_declared = opinions.declared_by.remove(pair.observer).is_some();
         if opinions.declared_by.is_empty() {
             self.mark_up(pair.subject, now);
@@ -55,14 +55,14 @@ impl Scorer {
         let both_up = !self.down[observer.index()] && !self.down[subject.index()];
         both_up
             && observer != subject
-            && self.subjects.get(&observer).is_some_and(|opinions| opinions.declared_by.contains(subject))
+            && self.subjects.get(observer).is_some_and(|opinions| opinions.declared_by.contains(subject))
     }
 
     /// A node crashes, which ends its part in a split brain.
     pub(super) fn leave_split_brain(&mut self, node: NodeId, now: Time) {
-        let Some(opinions) = self.subjects.get(&node) else { return };
+        let Some(opinions) = self.subjects.get(node) else { return };
         let marked_down_by = opinions.declared_by.nodes().into_iter().filter(|observer| {
-            self.subjects.get(observer).is_some_and(|opinions| opinions.declared_by.contains(node))
+            self.subjects.get(*observer).is_some_and(|opinions| opinions.declared_by.contains(node))
         });
         let is_other_and_up = |observer: &NodeId| *observer != node && !self.down[observer.index()];
         let pairs = marked_down_by.filter(is_other_and_up).count() as u64;
@@ -83,22 +83,21 @@ impl Scorer {
 
     /// Verdicts by crashed observers end.
     pub(super) fn drop_verdicts_of_crashed(&mut self, now: Time) {
-        let mut marked_up = Vec::new();
-        for (subject, opinions) in &mut self.subjects {
+        for subject in self.subjects.nodes() {
+            let opinions = self.subjects.get_or_default(subject);
             let was_down = !opinions.declared_by.is_empty();
             opinions.drop_verdicts_of(&self.down);
             if was_down && opinions.declared_by.is_empty() {
-                marked_up.push(*subject);
+                self.mark_up(subject, now);
             }
         }
-        marked_up.into_iter().for_each(|subject| self.mark_up(subject, now));
     }
 
     /// The cluster marks a node down. If the node is up, this is a false positive.
     fn mark_down(&mut self, subject: NodeId, now: Time) {
         self.record(subject, Status::MarkedDown, true, now);
         self.add_verdict(subject);
-        let opinions = self.subjects.entry(subject).or_default();
+        let opinions = self.subjects.get_or_default(subject);
         opinions.declared_since = now;
         if let Some(crash) = self.open_crashes.get_mut(&subject) {
             crash.marked_down(now);
@@ -111,13 +110,13 @@ impl Scorer {
     }
 
     fn count_false_positive(&mut self, subject: NodeId) {
-        self.subjects.entry(subject).or_default().false_positives += 1;
+        self.subjects.get_or_default(subject).false_positives += 1;
         self.outcome.false_positives += self.followed.weight_of(subject);
     }
 
     /// Whether the cluster has marked a node down.
     pub(crate) fn is_marked_down(&self, node: NodeId) -> bool {
-        self.subjects.get(&node).is_some_and(|opinions| !opinions.declared_by.is_empty())
+        self.subjects.get(node).is_some_and(|opinions| !opinions.declared_by.is_empty())
     }
 
     fn mark_up(&mut self, subject: NodeId, now: Time) {
@@ -130,7 +129,7 @@ impl Scorer {
 
     /// Since when a node whose crashes count has been marked down although it is up.
     fn falsely_down_since(&self, subject: NodeId) -> Option<Time> {
-        self.subjects.get(&subject).filter(|_| self.counts(subject))?.falsely_down_since
+        self.subjects.get(subject).filter(|_| self.counts(subject))?.falsely_down_since
     }
 
     /// Counts a living node that has been marked down for the second half of the measured time, or longer.
@@ -152,7 +151,7 @@ impl Scorer {
 
     fn end_false_downtime(&mut self, subject: NodeId, now: Time) {
         let Some(since) =
-            self.subjects.get_mut(&subject).and_then(|opinions| opinions.falsely_down_since.take())
+            self.subjects.get_mut(subject).and_then(|opinions| opinions.falsely_down_since.take())
         else {
             return;
         };

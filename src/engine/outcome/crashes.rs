@@ -98,7 +98,7 @@ impl Scorer {
         if already_declared {
             self.add_verdict(node);
         }
-        if let Some(opinions) = self.subjects.get(&node) {
+        if let Some(opinions) = self.subjects.get(node) {
             for observer in opinions.wrong_opinions.nodes() {
                 self.end_wrong_opinion(
                     Pair { observer, subject: node },
@@ -143,12 +143,12 @@ impl Scorer {
         let Some(mut crash) = self.open_crashes.remove(&node) else { return };
         crash.record.restarted = Some(now);
         self.close_crash(crash, observers, now);
-        if let Some(opinions) = self.subjects.get_mut(&node) {
+        if let Some(opinions) = self.subjects.get_mut(node) {
             opinions.watched_since.clear();
         }
         if !self.is_unwatched(node) {
             let observers =
-                self.subjects.get(&node).into_iter().flat_map(|opinions| opinions.by_observer.nodes());
+                self.subjects.get(node).into_iter().flat_map(|opinions| opinions.by_observer.nodes());
             let crashed_observers: Vec<NodeId> =
                 observers.filter(|observer| self.down[observer.index()]).collect();
             for observer in crashed_observers {
@@ -156,7 +156,7 @@ impl Scorer {
             }
         }
         if let Some(opinions) =
-            self.subjects.get_mut(&node).filter(|opinions| !opinions.declared_by.is_empty())
+            self.subjects.get_mut(node).filter(|opinions| !opinions.declared_by.is_empty())
         {
             opinions.falsely_down_since = Some(now);
         }
@@ -169,7 +169,7 @@ impl Scorer {
 
     /// An observer is about to lose what it knows. If it has detected a crash of the subject, that is final.
     pub(super) fn keep_detection_by(&mut self, pair: Pair, now: Time) {
-        let Some(opinions) = self.subjects.get(&pair.subject) else { return };
+        let Some(opinions) = self.subjects.get(pair.subject) else { return };
         if opinions.declared_by.contains(pair.observer) || self.considered_dead_since(pair).is_some() {
             self.keep_detection(pair.subject, now);
         }
@@ -195,18 +195,18 @@ impl Scorer {
     }
 
     fn marked_down_since(&self, node: NodeId) -> Option<Time> {
-        let opinions = self.subjects.get(&node)?;
+        let opinions = self.subjects.get(node)?;
         (!opinions.declared_by.is_empty()).then_some(opinions.declared_since)
     }
 
     fn considered_dead_since(&self, Pair { observer, subject }: Pair) -> Option<Time> {
-        let since = self.subjects.get(&subject)?.by_observer.get(observer)?.considered_dead_since;
+        let since = self.subjects.get(subject)?.by_observer.get(observer)?.considered_dead_since;
         (since != Time::NEVER).then_some(since)
     }
 
     /// When an observer started, or started to watch a subject that is down.
     fn watched_since(&self, Pair { observer, subject }: Pair) -> Time {
-        let since = self.subjects.get(&subject).and_then(|opinions| opinions.watched_since.get(&observer));
+        let since = self.subjects.get(subject).and_then(|opinions| opinions.watched_since.get(&observer));
         since.copied().unwrap_or_else(|| self.last_started(observer))
     }
 
@@ -222,7 +222,7 @@ impl Scorer {
             )
         };
         let with_opinion =
-            self.subjects.get(&subject).into_iter().flat_map(|opinions| opinions.by_observer.nodes());
+            self.subjects.get(subject).into_iter().flat_map(|opinions| opinions.by_observer.nodes());
         let detected =
             with_opinion.map(|observer| detection(&observer)).filter(|(_, detection)| detection.at.is_some());
         let up = observers.iter().filter(|observer| !self.down[observer.index()]).map(detection);

@@ -27,7 +27,7 @@ impl Scorer {
             return; // For example, a monitor that watches another monitor.
         }
         self.declaring_observers.insert(pair.observer, ());
-        let by_observer = &mut self.subjects.entry(pair.subject).or_default().by_observer;
+        let by_observer = &mut self.subjects.get_or_default(pair.subject).by_observer;
         let trusted_at = match by_observer.get(pair.observer) {
             Some(times) if times.considered_dead_since != Time::NEVER => return, // It already considers it dead.
             times => times.map_or(Time::NEVER, |times| times.trusted_at),
@@ -45,7 +45,7 @@ impl Scorer {
         let cause = self.cause(pair.subject, evidence);
         let SilenceEvidence { last_heartbeat, missing, .. } = evidence;
         let (start, end, ending, late) = (now, Time::NEVER, WrongOpinionEnd::RunEnded, None);
-        let opinions = self.subjects.entry(pair.subject).or_default();
+        let opinions = self.subjects.get_or_default(pair.subject);
         let wrong_opinion = WrongOpinion { pair, start, end, ending, cause, last_heartbeat, missing, late };
         opinions.wrong_opinions.insert(pair.observer, wrong_opinion);
     }
@@ -62,7 +62,7 @@ impl Scorer {
 
     /// An observer receives a heartbeat, sent at `sent`, from a subject that it considers dead.
     pub(crate) fn heartbeat_from_dead(&mut self, pair: Pair, sent: Time, now: Time) {
-        let Some(opinions) = self.subjects.get_mut(&pair.subject) else { return };
+        let Some(opinions) = self.subjects.get_mut(pair.subject) else { return };
         if let Some(wrong_opinion) = opinions.wrong_opinions.get_mut(pair.observer)
             && wrong_opinion.late.is_none()
             && sent < wrong_opinion.start
@@ -73,7 +73,7 @@ impl Scorer {
 
     /// An observer trusts a subject again.
     pub(crate) fn trust(&mut self, pair: Pair, now: Time) {
-        let Some(opinions) = self.subjects.get_mut(&pair.subject) else { return };
+        let Some(opinions) = self.subjects.get_mut(pair.subject) else { return };
         let Some(times) = opinions.by_observer.get_mut(pair.observer) else { return };
         if times.considered_dead_since == Time::NEVER {
             return; // It only suspected the subject.
@@ -88,7 +88,7 @@ impl Scorer {
     }
 
     pub(super) fn end_wrong_opinion(&mut self, pair: Pair, now: Time, ending: WrongOpinionEnd) {
-        let Some(opinions) = self.subjects.get_mut(&pair.subject) else { return };
+        let Some(opinions) = self.subjects.get_mut(pair.subject) else { return };
         let Some(mut wrong_opinion) = opinions.wrong_opinions.remove(pair.observer) else { return };
         opinions.wrong_opinion_count += u64::from(wrong_opinion.start >= self.count_from);
         wrong_opinion.end = now;

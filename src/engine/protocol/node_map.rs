@@ -1,0 +1,150 @@
+//! A map whose keys are nodes.
+
+use rustc_hash::FxHashMap;
+
+use super::cluster::NodeId;
+
+/// A hash map becomes a table when it has this many entries, and they fill this part of the table.
+const MIN_ENTRIES: usize = 32;
+const SLOTS_PER_ENTRY: usize = 8;
+
+/// A hash map while few nodes have a value, and then a table. With thousands of nodes, the cache misses of a tree would be
+/// half of the cost of a wrong opinion, or of an update in SWIM. A table from the start would need gigabytes.
+///
+/// The order of the hashes is never seen.
+#[derive(Clone, Debug)]
+pub(crate) enum NodeMap<V> {
+    Sparse { map: FxHashMap<NodeId, V>, highest: NodeId },
+    Table { slots: Vec<Option<V>>, entries: usize },
+}
+
+impl<V> Default for NodeMap<V> {
+    fn default() -> NodeMap<V> {
+        NodeMap::Sparse { map: FxHashMap::default(), highest: NodeId(0) }
+    }
+}
+
+impl<V> NodeMap<V> {
+    /// A table from the start, for a map that exists only once.
+    pub(crate) fn table() -> NodeMap<V> {
+        NodeMap::Table { slots: Vec::new(), entries: 0 }
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        match self {
+            NodeMap::Sparse { map, .. } => map.len(),
+            NodeMap::Table { entries, .. } => *entries,
+        }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.len() == 0
+    }
+
+    pub(crate) fn contains(&self, node: NodeId) -> bool {
+        self.get(node).is_some()
+    }
+
+    #[inline]
+    pub(crate) fn get(&self, node: NodeId) -> Option<&V> {
+        match self {
+            NodeMap::Sparse { map, .. } => map.get(&node),
+            NodeMap::Table { slots, .. } => slots.get(node.index())?.as_ref(),
+        }
+    }
+
+    #[inline]
+    pub(crate) fn get_mut(&mut self, node: NodeId) -> Option<&mut V> {
+        match self {
+            NodeMap::Sparse { map, .. } => map.get_mut(&node),
+            NodeMap::Table { slots, .. } => slots.get_mut(node.index())?.as_mut(),
+        }
+    }
+
+    #[inline]
+    pub(crate) fn get_or_default(&mut self, node: NodeId) -> &mut V
+    where
+        V: Default,
+    {
+        if !self.contains(node) {
+            self.insert(node, V::default());
+        }
+        self.get_mut(node).expect("it has a value now")
+    }
+
+    /// Returns the previous value.
+    pub(crate) fn insert(&mut self, node: NodeId, value: V) -> Option<V> {
+        match self {
+            NodeMap::Sparse { map, highest } => {
+                let previous = map.insert(node, value);
+                *highest = node.max(*highest);
+                if map.len() >= MIN_ENTRIES && highest.index() < SLOTS_PER_ENTRY * map.len() {
+                    let (mut slots, entries) = (Vec::new(), map.len());
+                    slots.resize_with(highest.index() + 1, || None);
+                    map.drain().for_each(|(node, value)| slots[node.index()] = Some(value));
+                    *self = NodeMap::Table { slots, entries };
+                }
+                previous
+            }
+            NodeMap::Table { slots, entries } => {
+                if slots.len() <= node.index() {
+                    slots.reserve_exact(node.index() + 1 - slots.len() + slots.len() / SLOTS_PER_ENTRY);
+                    slots.resize_with(slots.capacity(), || None);
+                }
+                let previous = slots[node.index()].replace(value);
+                *entries += usize::from(previous.is_none());
+                previous
+            }
+        }
+    }
+
+    pub(crate) fn remove(&mut self, node: NodeId) -> Option<V> {
+        match self {
+            NodeMap::Sparse { map, .. } => map.remove(&node),
+            NodeMap::Table { slots, entries } => {
+                slots.get_mut(node.index())?.take().inspect(|_| *entries -= 1)
+            }
+        }
+    }
+
+    /// The values in the order of their nodes.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (NodeId, &V)> {
+        let (mut sparse, slots) = match self {
+            NodeMap::Sparse { map, .. } => {
+                (map.iter().map(|(node, value)| (*node, value)).collect(), &[][..])
+            }
+            NodeMap::Table { entries: 0, .. } => (Vec::new(), &[][..]),
+            NodeMap::Table { slots, .. } => (Vec::new(), &slots[..]),
+        };
+        sparse.sort_unstable_by_key(|(node, _)| *node);
+        let in_table = (0..).zip(slots).filter_map(|(node, slot)| Some((NodeId(node), slot.as_ref()?)));
+        sparse.into_iter().chain(in_table)
+    }
+
+    /// The nodes that have a value, in order.
+    pub(crate) fn nodes(&self) -> Vec<NodeId> {
+        self.iter().map(|(node, _)| node).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use super::*;
+
+    #[test]
+    fn it_behaves_like_a_tree_before_and_after_it_becomes_a_table() {
+        let (mut map, mut tree) = (NodeMap::default(), BTreeMap::new());
+        for step in 0..2000_u32 {
+            let node = NodeId(step * 37 % (100 + step / 4));
+            match step % 3 {
+                0 => assert_eq!(map.remove(node), tree.remove(&node)),
+                _ => assert_eq!(map.insert(node, step), tree.insert(node, step)),
+            }
+            assert_eq!((map.get(node), map.is_empty()), (tree.get(&node), tree.is_empty()));
+            assert_eq!(map.nodes(), Vec::from_iter(tree.keys().copied()));
+        }
+        assert!(matches!(map, NodeMap::Table { .. }));
+    }
+}
