@@ -147,7 +147,7 @@ impl IndexPair {
 impl<D: Detector> FailureDetector<D> {
     /// Bytes for each watched pair.
     pub(crate) const BYTES_PER_PAIR: usize = size_of::<WatchedSubject<D::History>>();
-    /// Bytes for each suspected or dead subject of a table, in a tree that is two thirds full.
+    /// Bytes for each suspected or dead subject of a table, in vectors that are two thirds full.
     pub(crate) const BYTES_PER_SUSPECTED_ENTRY: usize =
         size_of::<(IndexPair, WatchedSubject<D::History>, Recovery)>() * 3 / 2;
 

@@ -33,9 +33,16 @@ pub(super) struct MissingMessageLog {
     nodes: usize,
     pairs: usize,
     /// For each reason, one log per pair or node. Empty until the first message is dropped for that reason.
-    logs: [Vec<Vec<MissingMessage>>; 4],
+    logs: [Vec<Log>; 4],
     /// For each node, when it should have acted while it was paused. Empty until a node is paused.
     delayed_actions: Vec<Vec<Time>>,
+}
+
+#[derive(Default)]
+struct Log {
+    messages: Vec<MissingMessage>,
+    /// When the last of them was sent. Most silences begin later, and need not read the messages.
+    latest: Time,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -81,12 +88,13 @@ impl MissingMessageLog {
     ) {
         let logs = &mut self.logs[reason as usize];
         if logs.is_empty() {
-            logs.resize_with(if self.by_node { self.nodes } else { self.pairs }, Vec::new);
+            logs.resize_with(if self.by_node { self.nodes } else { self.pairs }, Log::default);
         }
         let of_node = |node_index: NodeIndex| Some((node_index.as_usize(), Time::ZERO));
         let affected = if self.by_node { [of_node(to), of_node(from)] } else { affected };
         for (index, relevant_from) in affected.into_iter().flatten() {
-            push_limited(&mut logs[index], MissingMessage { sent, from, to }, |message| {
+            logs[index].latest = logs[index].latest.max(sent);
+            push_limited(&mut logs[index].messages, MissingMessage { sent, from, to }, |message| {
                 message.sent >= relevant_from
             });
         }
@@ -145,21 +153,22 @@ impl MissingMessageLog {
         includes: impl Fn(&MissingMessage) -> bool,
     ) -> u32 {
         let logs = &self.logs[reason as usize];
-        let messages_of = |index: usize| {
-            let messages = logs.get(index).into_iter().flatten();
-            messages.filter(|message| message.sent >= from && includes(message))
+        // A message between the two is in the logs of both.
+        let count = |index: usize, counted: Option<NodeIndex>| {
+            let Some(log) = logs.get(index).filter(|log| log.latest >= from) else { return 0 };
+            let is_new =
+                |message: &MissingMessage| counted != Some(message.from) && counted != Some(message.to);
+            let matters =
+                |message: &&MissingMessage| message.sent >= from && includes(message) && is_new(message);
+            log.messages.iter().filter(matters).count() as u32
         };
-        let count = match (self.by_node, slot) {
+        match (self.by_node, slot) {
             (false, None) => 0,
-            (false, Some(slot)) => messages_of(slot).count(),
+            (false, Some(slot)) => count(slot, None),
             (true, _) => {
-                let is_not_of_observer =
-                    |message: &&MissingMessage| message.from != pair.observer && message.to != pair.observer;
-                let of_subject = messages_of(pair.subject.as_usize()).filter(is_not_of_observer).count();
-                messages_of(pair.observer.as_usize()).count() + of_subject
+                count(pair.observer.as_usize(), None) + count(pair.subject.as_usize(), Some(pair.observer))
             }
-        };
-        count as u32
+        }
     }
 }
 
@@ -201,7 +210,7 @@ mod tests {
             let affected = [Some((0, at(second))), None]; // All earlier messages are irrelevant.
             log.record((NodeIndex(0), NodeIndex(1)), affected, DropReason::Lost, at(second));
         }
-        assert!(log.logs[DropReason::Lost as usize][0].capacity() <= 4);
+        assert!(log.logs[DropReason::Lost as usize][0].messages.capacity() <= 4);
         assert_eq!(log.since(PAIR, Some(0), at(999)).lost, 1);
     }
 

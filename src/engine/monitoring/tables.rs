@@ -6,10 +6,9 @@
 
 mod row;
 
-use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
+use std::cell::Cell;
 
-use row::HistoryRow;
+use row::{HistoryRow, Received};
 
 use super::{FailureDetector, HeartbeatTimestamp, IndexPair, NOT_RECOVERING, Recovery, WatchedSubject};
 use crate::base::units::time::Time;
@@ -31,8 +30,21 @@ struct HeartbeatTable<M> {
     untrusted: Vec<NodeIndex>,
     /// Their entries in the row.
     untrusted_entries: Vec<u32>,
-    /// What it knows of them. One tree for all observers would be much slower to search.
-    untrusted_states: BTreeMap<NodeIndex, (WatchedSubject<M>, Recovery)>,
+    /// What it knows of them.
+    untrusted_states: Vec<(WatchedSubject<M>, Recovery)>,
+    /// The position of the subject that is being handled. One change of opinion asks for it a dozen times.
+    recent: Cell<usize>,
+}
+
+impl<M> HeartbeatTable<M> {
+    /// The position of a subject among the untrusted ones.
+    #[inline]
+    fn position_of(&self, subject: NodeIndex) -> Option<usize> {
+        if self.untrusted.get(self.recent.get()) != Some(&subject) {
+            self.recent.set(self.untrusted.iter().position(|other| *other == subject)?);
+        }
+        Some(self.recent.get())
+    }
 }
 
 impl<M> HeartbeatTables<M> {
@@ -43,7 +55,8 @@ impl<M> HeartbeatTables<M> {
             next_check: Time::NEVER,
             untrusted: Vec::new(),
             untrusted_entries: Vec::new(),
-            untrusted_states: BTreeMap::new(),
+            untrusted_states: Vec::new(),
+            recent: Cell::new(0),
         };
         HeartbeatTables { tables: (0..members).map(table).collect() }
     }
@@ -52,29 +65,33 @@ impl<M> HeartbeatTables<M> {
     pub(super) fn is_untrusted(&self, pair: IndexPair) -> bool {
         self.tables
             .get(pair.observer.as_usize())
-            .is_some_and(|table| table.untrusted_states.contains_key(&pair.subject))
+            .is_some_and(|table| table.position_of(pair.subject).is_some())
     }
 
     /// The state of a suspected or dead subject.
+    #[inline]
     pub(super) fn untrusted_subject(&self, pair: IndexPair) -> &WatchedSubject<M> {
-        &self.tables[pair.observer.as_usize()].untrusted_states[&pair.subject].0
+        let table = &self.tables[pair.observer.as_usize()];
+        &table.untrusted_states[table.position_of(pair.subject).expect("the subject is suspected or dead")].0
     }
 
     /// The same, to change it.
+    #[inline]
     pub(super) fn untrusted_subject_mut(&mut self, pair: IndexPair) -> &mut WatchedSubject<M> {
         &mut self.untrusted_entry(pair).0
     }
 
     /// The recovery of a suspected or dead subject.
+    #[inline]
     pub(super) fn recovery(&mut self, pair: IndexPair) -> &mut Recovery {
         &mut self.untrusted_entry(pair).1
     }
 
+    #[inline]
     fn untrusted_entry(&mut self, pair: IndexPair) -> &mut (WatchedSubject<M>, Recovery) {
-        self.tables[pair.observer.as_usize()]
-            .untrusted_states
-            .get_mut(&pair.subject)
-            .expect("the subject is suspected or dead")
+        let table = &mut self.tables[pair.observer.as_usize()];
+        let position = table.position_of(pair.subject).expect("the subject is suspected or dead");
+        &mut table.untrusted_states[position]
     }
 
     /// The suspected and dead subjects of an observer.
@@ -93,7 +110,7 @@ impl<M> HeartbeatTables<M> {
     pub(super) fn observer_crashed(&mut self, observer: NodeIndex) {
         if let Some(table) = self.tables.get_mut(observer.as_usize()) {
             table.next_check = Time::NEVER;
-            table.untrusted_states.values_mut().for_each(|(subject, _)| subject.next_check = Time::NEVER);
+            table.untrusted_states.iter_mut().for_each(|(subject, _)| subject.next_check = Time::NEVER);
         }
     }
 }
@@ -161,18 +178,17 @@ impl<D: Detector> FailureDetector<D> {
                 counts_from,
             );
         }
-        // `None` if deadlines only move to later times. Then the pending check is early enough.
-        let earliest_deadline =
+        // If deadlines only move to later times, the pending check is early enough.
+        let Received { earliest_deadline, may_have_untrusted } =
             table.row.heartbeats_received(&adjusted_detector, first as usize, marked, arrival);
-        let any_trusted_again =
-            table.untrusted_entries.iter().any(|entry| is_marked((first, marked), *entry))
-                && self.heartbeats_received_from_untrusted(
-                    node_order,
-                    observer,
-                    (first, marked),
-                    arrival,
-                    schedule_check,
-                );
+        let any_trusted_again = may_have_untrusted
+            && self.heartbeats_received_from_untrusted(
+                node_order,
+                observer,
+                (first, marked),
+                arrival,
+                schedule_check,
+            );
         if any_trusted_again {
             return self.schedule_earliest_table_check(observer, now);
         }
@@ -194,35 +210,32 @@ impl<D: Detector> FailureDetector<D> {
             let table = &mut self.tables.tables[observer.as_usize()];
             let (subject, entry) = (table.untrusted[position], table.untrusted_entries[position]);
             if is_marked((first, marked), entry) {
+                table.recent.set(position);
                 table.row.take(&self.policy.detector, entry as usize); // Only the `WatchedSubject` counts for now.
                 let (pair, sent) = (IndexPair { observer, subject }, (arrival.sent, arrival.sent));
                 if let Some(time) = self.record_heartbeat(node_order, pair, None, sent, arrival.arrived) {
                     schedule_check(pair, time);
                 }
-                if self.restore_if_trusted(pair, entry as usize) {
+                if self.tables.untrusted_subject(pair).opinion == Opinion::Trusted {
                     continue;
                 }
             }
             let table = &mut self.tables.tables[observer.as_usize()];
-            (table.untrusted[kept], table.untrusted_entries[kept]) = (subject, entry);
+            if kept < position {
+                table.untrusted.swap(kept, position);
+                table.untrusted_entries.swap(kept, position);
+                table.untrusted_states.swap(kept, position);
+            }
             kept += 1;
         }
         let table = &mut self.tables.tables[observer.as_usize()];
         table.untrusted.truncate(kept);
-        table.untrusted_entries.truncate(kept);
-        kept < count
-    }
-
-    /// Moves a subject back to the row if it is trusted again. Returns whether it is.
-    fn restore_if_trusted(&mut self, pair: IndexPair, entry: usize) -> bool {
-        let table = &mut self.tables.tables[pair.observer.as_usize()];
-        match table.untrusted_states.entry(pair.subject) {
-            Entry::Occupied(found) if found.get().0.opinion == Opinion::Trusted => {
-                table.row.put_back(entry, found.remove().0.history);
-                true
-            }
-            _ => false,
+        for (entry, (trusted, _)) in
+            table.untrusted_entries.drain(kept..).zip(table.untrusted_states.drain(kept..))
+        {
+            table.row.put_back(entry as usize, trusted.history);
         }
+        kept < count
     }
 
     /// Runs a table check that was scheduled for now. Returns the time of the next one. Calls
@@ -271,9 +284,10 @@ impl<D: Detector> FailureDetector<D> {
             is_watched: true,
             ..WatchedSubject::with_history(history)
         };
+        table.recent.set(table.untrusted.len());
         table.untrusted.push(pair.subject);
         table.untrusted_entries.push(number as u32);
-        table.untrusted_states.insert(pair.subject, (watched, NOT_RECOVERING));
+        table.untrusted_states.push((watched, NOT_RECOVERING));
     }
 
     /// The speed of an observer's clock has changed. Returns when to check its table, if it has one.

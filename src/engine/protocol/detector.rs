@@ -40,7 +40,8 @@ pub trait Detector: Clone + Sync {
     /// A heartbeat has just ended a suspicion. A detector that counts failures can reset its counter here.
     fn trusted_again(&self, _history: &mut Self::History) {}
 
-    /// Whether the deadline is a fixed time after the last heartbeat. Then the engine can skip earlier heartbeats.
+    /// Whether the deadline is a fixed time after the one from which the last heartbeat counts. Then the engine can skip
+    /// earlier heartbeats, and keeps only that time.
     fn has_fixed_timeout(&self) -> bool {
         false
     }

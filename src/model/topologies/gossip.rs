@@ -130,6 +130,8 @@ const BYTES_PER_ENTRY: u64 = 8;
 
 /// How many entries are compared at once, so that they stay in the CPU cache.
 const CHUNK: usize = 1024;
+/// A sample has fewer entries than this. Clearing a whole chunk would take longer than merging them.
+const SMALL_CHUNK: usize = 128;
 
 /// The entry of this member in the tables, if it is followed.
 fn my_entry(context: &impl Context<Gossip>) -> Option<usize> {
@@ -182,19 +184,35 @@ impl Gossip {
     fn merge_table(
         counters: &mut Counters,
         context: &mut impl Context<Self>,
-        (payload_id, offset): (PayloadId, usize),
+        table: (PayloadId, usize),
         sent: Time,
     ) {
-        let me = my_entry(context);
-        let mut newer = [0; CHUNK];
-        for first in (0..counters.members()).step_by(CHUNK) {
-            let newer = &mut newer[..CHUNK.min(counters.members() - first)];
+        if counters.members() <= SMALL_CHUNK {
+            Gossip::merge_chunks(counters, context, table, sent, &mut [0; SMALL_CHUNK]);
+        } else {
+            Gossip::merge_chunks(counters, context, table, sent, &mut [0; CHUNK]);
+        }
+    }
+
+    /// `marks` has room for one chunk.
+    fn merge_chunks(
+        counters: &mut Counters,
+        context: &mut impl Context<Self>,
+        (payload_id, offset): (PayloadId, usize),
+        sent: Time,
+        marks: &mut [u16],
+    ) {
+        let (me, mut first) = (my_entry(context), 0);
+        while first < counters.members() {
+            let length = marks.len().min(counters.members() - first);
+            let newer = &mut marks[..length];
             counters.merge(&context.payload(payload_id)[offset..], first, newer);
             // After a restart, the others know a higher counter of this member. It continues from there.
             if let Some(mine) = me.and_then(|me| newer.get_mut(me.checked_sub(first)?)) {
                 *mine = 0;
             }
             context.heartbeats_received(first as u32, newer, sent);
+            first += length;
         }
     }
 }

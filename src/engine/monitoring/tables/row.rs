@@ -20,10 +20,19 @@ pub(super) enum HistoryRow<M> {
 /// The last arrivals, and which of them last included each subject.
 pub(super) struct ArrivalLog {
     last: Vec<u16>,
-    log: VecDeque<HeartbeatArrival>,
+    /// The time from which each arrival counts. A fixed timeout needs no more.
+    log: VecDeque<Time>,
     /// The number of the first arrival in `log`. Earlier ones are not needed any more.
     first: u16,
     started: Time,
+}
+
+/// What the heartbeats of one message have changed.
+pub(super) struct Received {
+    /// The earliest of their deadlines, if a heartbeat can move a deadline to an earlier time.
+    pub earliest_deadline: Option<Time>,
+    /// Whether one of them may be from a subject that is not in the row.
+    pub may_have_untrusted: bool,
 }
 
 /// No heartbeat was received yet.
@@ -83,8 +92,7 @@ impl<M> HistoryRow<M> {
         }
     }
 
-    /// Records heartbeats from the `marked` subjects; the first mark belongs to subject `first`. Returns the
-    /// earliest of their deadlines if a heartbeat can move a deadline to an earlier time.
+    /// Records heartbeats from the `marked` subjects; the first mark belongs to subject `first`.
     #[inline]
     pub(super) fn heartbeats_received<D: Detector<History = M>>(
         &mut self,
@@ -92,8 +100,8 @@ impl<M> HistoryRow<M> {
         first: usize,
         marked: &[u16],
         arrival: HeartbeatArrival,
-    ) -> Option<Time> {
-        let mut earliest = None;
+    ) -> Received {
+        let (mut earliest, mut may_have_untrusted) = (None, true);
         match self {
             HistoryRow::Histories(histories) => {
                 let subjects = histories[first..first + marked.len()].iter_mut().zip(marked);
@@ -106,13 +114,11 @@ impl<M> HistoryRow<M> {
                 }
             }
             HistoryRow::Arrivals(arrivals) => {
-                let number = arrivals.number_of(arrival, first > 0);
-                for (last, marked) in arrivals.last[first..first + marked.len()].iter_mut().zip(marked) {
-                    *last = if *marked == 0 { *last } else { number };
-                }
+                let number = arrivals.number_of(arrival.counts_from, first > 0);
+                may_have_untrusted = replace_marked(&mut arrivals.last[first..], marked, number);
             }
         }
-        earliest
+        Received { earliest_deadline: earliest, may_have_untrusted }
     }
 
     /// The earliest deadline. Also forgets arrivals that no subject refers to any more.
@@ -177,7 +183,8 @@ impl<M> HistoryRow<M> {
 
 impl ArrivalLog {
     /// The number of the current arrival. Only a later part of a table needs the last arrival, which is a cache miss.
-    fn number_of(&mut self, arrival: HeartbeatArrival, is_later_part: bool) -> u16 {
+    #[inline]
+    fn number_of(&mut self, arrival: Time, is_later_part: bool) -> u16 {
         if !is_later_part || self.log.back() != Some(&arrival) {
             if self.first + self.log.len() as u16 == NOT_IN_ROW {
                 self.renumber();
@@ -208,8 +215,10 @@ impl ArrivalLog {
             return detector.start(Time::AFTER_ANY_RUN);
         }
         let mut history = detector.start(self.started);
-        if let Some(arrival) = number.checked_sub(self.first).and_then(|slot| self.log.get(slot as usize)) {
-            detector.heartbeat_received(&mut history, *arrival);
+        if let Some(&time) = number.checked_sub(self.first).and_then(|slot| self.log.get(slot as usize)) {
+            let arrival =
+                HeartbeatArrival { sent: time, arrived: time, counts_from: time, exchange_started: time };
+            detector.heartbeat_received(&mut history, arrival);
         }
         history
     }
@@ -219,6 +228,19 @@ impl ArrivalLog {
         self.log.drain(..count);
         self.first += count as u16;
     }
+}
+
+/// Gives the marked subjects this number. Returns whether one of them was not in the row.
+///
+/// It has no branches, because half of the subjects are marked, and nobody can predict which.
+fn replace_marked(last: &mut [u16], marked: &[u16], number: u16) -> bool {
+    let (last, mut not_in_row) = (&mut last[..marked.len()], 0);
+    for entry in 0..marked.len() {
+        let mask = u16::from(marked[entry] != 0).wrapping_neg();
+        not_in_row |= mask & u16::from(last[entry] == NOT_IN_ROW);
+        last[entry] ^= mask & (last[entry] ^ number);
+    }
+    not_in_row != 0
 }
 
 fn positions(marks: impl Iterator<Item = bool>) -> Vec<usize> {

@@ -22,11 +22,13 @@ impl Counters {
         Counters { members, words: vec![0; members] }
     }
 
+    #[inline]
     pub(super) fn members(&self) -> usize {
         self.members
     }
 
     /// The table as the payload of a message.
+    #[inline]
     pub(super) fn words(&self) -> &[u16] {
         &self.words
     }
@@ -56,14 +58,17 @@ impl Counters {
         }
         let (lower, upper) = self.words.split_at_mut(self.members);
         let (their_lower, their_upper) = theirs.split_at(self.members);
-        let entries = lower[first..].iter_mut().zip(&their_lower[first..]).zip(newer);
+        let entries = first..first + newer.len();
+        let (lower, their_lower) = (&mut lower[entries.clone()], &their_lower[entries]);
         if upper.is_empty() {
-            for ((mine, theirs), newer) in entries {
-                *newer = theirs.saturating_sub(*mine);
-                *mine = mine.wrapping_add(*newer);
+            // `zip` would not be inlined, and costs a third of a short table.
+            for entry in 0..newer.len() {
+                newer[entry] = their_lower[entry].saturating_sub(lower[entry]);
+                lower[entry] = lower[entry].wrapping_add(newer[entry]);
             }
             return;
         }
+        let entries = lower.iter_mut().zip(their_lower).zip(newer);
         let zeros = vec![0; self.members - their_upper.len()];
         let their_upper = if their_upper.is_empty() { &zeros } else { their_upper };
         let uppers = upper[first..].iter_mut().zip(&their_upper[first..]);
