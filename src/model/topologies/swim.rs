@@ -14,6 +14,7 @@ mod dissemination;
 mod membership;
 mod messages;
 mod probing;
+mod records;
 mod shuffle;
 mod state;
 #[cfg(test)]
@@ -34,6 +35,7 @@ use crate::engine::protocol::{Context, PayloadId, Properties, Topology, Watches}
 use broadcasts::BroadcastQueue;
 use messages::{MemberStatus, MessageKind};
 pub(crate) use messages::{Message, Timer, Update};
+use records::Records;
 use shuffle::Shuffle;
 use state::{MemberState, Probe};
 
@@ -184,8 +186,7 @@ impl Topology for Swim {
             broadcasts: BroadcastQueue::default(),
             gossip_scheduled: false,
             gossip_phase: now.since_start(),
-            records: Vec::new(),
-            recorded_members: Vec::new(),
+            records: Records::new(members),
             relayed_probes: Vec::new(),
         };
         self.heartbeat_schedule.start(context, me, Timer::Probe);
@@ -306,5 +307,5 @@ impl Swim {
     }
 }
 
-/// Memory of a member for its first record and its first broadcast.
-const BYTES_PER_BROADCAST: f64 = 4.0 * (size_of::<state::MemberRecord>() + 40) as f64;
+/// Memory of a member for its first record and its first broadcast: a small map, and two short vectors.
+const BYTES_PER_BROADCAST: f64 = (6 * size_of::<state::MemberRecord>() + 10 * size_of::<Update>()) as f64;

@@ -1,17 +1,26 @@
 //! The queue of updates that are still to be sent.
 
+mod backlog;
+
 use std::cmp::Reverse;
 
 use super::messages::Update;
+use backlog::Backlog;
 
 /// The maximum number of updates in one message: about as many as memberlist fits into a packet of 1400 bytes.
 pub(super) const MAX_UPDATES: usize = 32;
+/// A longer queue takes too long to sort for each message, and becomes a [`Backlog`].
+const LONG_QUEUE: usize = 3 * MAX_UPDATES;
+/// A backlog of this length becomes a queue again. That is still sorted for the next message, so the order stays the same.
+const SHORT_BACKLOG: usize = 2 * MAX_UPDATES;
 
 /// The updates that a member still sends to others, each a limited number of times. There is at most one per member:
 /// a new update replaces the old one.
 #[derive(Clone, Debug, Default)]
 pub(super) struct BroadcastQueue {
     queue: Vec<Broadcast>,
+    /// It replaces a long `queue`, and gives the same messages.
+    backlog: Option<Box<Backlog>>,
     /// How many updates were ever added.
     added: u32,
     /// A buffer for the updates of one message.
@@ -30,10 +39,13 @@ struct Broadcast {
 impl BroadcastQueue {
     #[inline]
     pub(super) fn is_empty(&self) -> bool {
-        self.queue.is_empty()
+        self.queue.is_empty() && self.backlog.is_none()
     }
 
     pub(super) fn add(&mut self, update: Update) {
+        if let Some(backlog) = &mut self.backlog {
+            return backlog.add(update, 0);
+        }
         self.added = self.added.wrapping_add(1);
         let broadcast = Broadcast { update, transmits: 0, number: self.added };
         match self.queue.iter_mut().find(|broadcast| broadcast.update.member == update.member) {
@@ -45,16 +57,36 @@ impl BroadcastQueue {
     /// Takes the updates for one message. Those that were sent least often come first, then the newest. An update
     /// that was sent `limit` times leaves the queue.
     pub(super) fn take_updates(&mut self, limit: u32) -> &[Update] {
+        self.taken.clear();
+        self.end_backlog_if(|backlog| backlog.limit != limit);
+        if let Some(backlog) = &mut self.backlog {
+            backlog.take_updates(&mut self.taken);
+            self.end_backlog_if(|backlog| backlog.len() <= SHORT_BACKLOG || backlog.is_mostly_empty());
+        } else {
+            self.take_from_queue(limit);
+            if self.queue.len() > LONG_QUEUE {
+                self.backlog = Some(Box::new(Backlog::of(std::mem::take(&mut self.queue), limit)));
+            }
+        }
+        &self.taken
+    }
+
+    fn take_from_queue(&mut self, limit: u32) {
         if self.queue.len() > MAX_UPDATES {
             self.queue.sort_unstable_by_key(|broadcast| (broadcast.transmits, Reverse(broadcast.number)));
         }
-        self.taken.clear();
         for broadcast in self.queue.iter_mut().take(MAX_UPDATES) {
             self.taken.push(broadcast.update);
             broadcast.transmits += 1;
         }
         self.queue.retain(|broadcast| broadcast.transmits < limit);
-        &self.taken
+    }
+
+    fn end_backlog_if(&mut self, condition: impl Fn(&Backlog) -> bool) {
+        if let Some(backlog) = self.backlog.take_if(|backlog| condition(backlog)) {
+            self.queue = backlog.broadcasts();
+            self.added = self.queue.iter().map(|broadcast| broadcast.number).max().unwrap_or_default();
+        }
     }
 }
 
@@ -62,6 +94,7 @@ impl BroadcastQueue {
 mod tests {
     use super::*;
     use crate::engine::protocol::cluster::NodeId;
+    use crate::engine::rng::{RandomPurpose, RandomStreams};
     use crate::model::topologies::swim::messages::MemberStatus;
 
     fn update(member: u32, status: MemberStatus) -> Update {
@@ -106,5 +139,29 @@ mod tests {
         assert!(first.iter().copied().eq((2..all).rev()), "the newest: {first:?}");
         let second = take(&mut broadcasts, 2);
         assert_eq!(second[..3], [1, 0, all - 1], "then those that were not sent yet");
+    }
+
+    #[test]
+    fn a_backlog_gives_the_same_messages_as_a_queue() {
+        let mut random = RandomStreams::new(1, 0).of(RandomPurpose::Gossip).at(0, 0);
+        let [mut fast, mut plain] = [(); 2].map(|()| BroadcastQueue::default());
+        let (mut limit, mut with_backlog) = (4, 0);
+        for message in 0..20_000 {
+            // Waves of updates, between which the queue runs empty.
+            let added = if message % 500 < 150 { random.below(30) } else { random.below(2) };
+            for _ in 0..added {
+                let update = Update { incarnation: message, ..update(random.below(600), MemberStatus::Dead) };
+                [&mut fast, &mut plain].into_iter().for_each(|queue| queue.add(update));
+            }
+            if random.below(200) == 0 {
+                limit = 1 + random.below(8);
+            }
+            plain.taken.clear();
+            plain.take_from_queue(limit);
+            assert_eq!(fast.take_updates(limit), plain.taken, "message {message}");
+            assert_eq!(fast.is_empty(), plain.is_empty());
+            with_backlog += u32::from(fast.backlog.is_some());
+        }
+        assert!((2000..18_000).contains(&with_backlog), "{with_backlog}");
     }
 }

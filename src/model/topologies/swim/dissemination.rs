@@ -1,7 +1,7 @@
 //! Spreads updates: piggybacked on other messages, by gossip, and by push-pull.
 
 use super::messages::{MemberStatus, Message, MessageKind, Update};
-use super::state::MemberState;
+use super::state::{MemberRecord, MemberState};
 use super::timing::{push_pull_scaled, retransmit_limit};
 use super::{Swim, Timer};
 use crate::base::units::time::{Span, Time};
@@ -81,7 +81,9 @@ impl Swim {
         state.gossip_scheduled = false;
         let (me, now) = (context.me(), context.now());
         let accepts = |state: &MemberState, member| {
-            state.record(member).is_none_or(|record| !record.is_long_dead(self.gossip_to_dead, now))
+            let is_recent = |record: &MemberRecord| !record.is_long_dead(self.gossip_to_dead, now);
+            matches!(state.status(member), MemberStatus::Alive | MemberStatus::Suspect)
+                || state.records.get(member).is_some_and(is_recent)
         };
         if !state.broadcasts.is_empty() {
             let stream = context.random_at_this_time(RandomPurpose::Gossip, me);
@@ -129,10 +131,10 @@ impl Swim {
     ) {
         let (me, incarnation) = (context.me(), state.incarnation);
         let myself = Update { member: me, reported_by: me, status: MemberStatus::Alive, incarnation };
-        let others = state.records.iter().map(|record| Update {
-            member: record.member,
+        let others = state.records.iter().map(|(member, record)| Update {
+            member,
             reported_by: me,
-            status: record.status,
+            status: record.status(),
             incarnation: record.incarnation,
         });
         let message = Message::new(kind, me, 0);

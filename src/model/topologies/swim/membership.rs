@@ -5,7 +5,7 @@
 //! 4.2).
 
 use super::messages::{MemberStatus, Update};
-use super::state::{MemberState, Suspicion};
+use super::state::{Belief, MemberRecord, MemberState, Suspicion};
 use super::timing::SuspicionTimeoutRange;
 use super::{Swim, Timer};
 use crate::base::units::time::Time;
@@ -24,6 +24,7 @@ impl Swim {
         for position in 0..context.payload(payload_id).len() {
             let update = context.payload(payload_id)[position];
             match update.status {
+                _ if state.records.is_old_news(&update) => (),
                 MemberStatus::Alive => self.on_alive(state, context, update),
                 MemberStatus::Suspect => self.on_suspect(state, context, update, None),
                 MemberStatus::Dead => self.on_dead(state, context, update, SuspicionReason::ReportedByOther),
@@ -59,7 +60,8 @@ impl Swim {
         if member == context.me() || incarnation <= state.incarnation_of(member) {
             return;
         }
-        let before = state.apply_update(update, None, context.now());
+        let before = state.status(member);
+        state.records.insert(member, MemberRecord { incarnation, belief: Belief::Alive });
         self.broadcast(state, context, update);
         if before != MemberStatus::Alive {
             context.trust(member);
@@ -111,7 +113,8 @@ impl Swim {
         let timeout = self.suspicion_timeout(state.members);
         let suspicion = Suspicion::start(timeout, update.reported_by, silent_since, context.now());
         let deadline = suspicion.deadline;
-        state.apply_update(update, Some(suspicion), context.now());
+        let belief = Belief::Suspect(Box::new(suspicion));
+        state.records.insert(update.member, MemberRecord { incarnation: update.incarnation, belief });
         self.broadcast(state, context, update);
         context.suspect(
             update.member,
@@ -129,9 +132,9 @@ impl Swim {
         deadline: Time,
     ) {
         let wakes_at = context.wake_at(deadline, Timer::SuspicionTimeout(member));
-        if let Some(suspicion) = state.suspicion(member) {
-            suspicion.deadline = suspicion.deadline.min(wakes_at);
-        }
+        state
+            .records
+            .with_suspicion(member, |suspicion| suspicion.deadline = suspicion.deadline.min(wakes_at));
     }
 
     /// Another member suspects a member that is already suspected here. This can shorten the timeout.
@@ -142,12 +145,11 @@ impl Swim {
         update: Update,
         silent_since: Option<Time>,
     ) {
-        let Some(suspicion) = state.suspicion(update.member) else { return };
-        suspicion.silent_since = suspicion.silent_since.or(silent_since);
-        if !suspicion.confirm(update.reported_by) {
-            return;
-        }
-        let deadline = suspicion.deadline;
+        let confirm = |suspicion: &mut Suspicion| {
+            suspicion.silent_since = suspicion.silent_since.or(silent_since);
+            suspicion.confirm(update.reported_by).then_some(suspicion.deadline)
+        };
+        let Some(deadline) = state.records.with_suspicion(update.member, confirm).flatten() else { return };
         // Confirmations spread, too.
         self.broadcast(state, context, update);
         if deadline <= context.now() {
@@ -164,8 +166,12 @@ impl Swim {
         context: &mut impl Context<Self>,
         member: NodeId,
     ) {
-        let incarnation = state.incarnation_of(member);
-        let Some(suspicion) = state.suspicion(member) else { return };
+        // Most suspicions were refuted, and the status is faster to read than the record.
+        let record = (state.status(member) == MemberStatus::Suspect).then(|| state.records.get(member));
+        let Some(&MemberRecord { incarnation, belief: Belief::Suspect(ref suspicion) }) = record.flatten()
+        else {
+            return;
+        };
         if suspicion.deadline > context.now() {
             return;
         }
@@ -189,7 +195,9 @@ impl Swim {
         if incarnation < state.incarnation_of(member) || state.status(member) == MemberStatus::Dead {
             return;
         }
-        state.apply_update(update, None, context.now());
+        state
+            .records
+            .insert(member, MemberRecord { incarnation, belief: Belief::Dead { since: context.now() } });
         self.broadcast(state, context, update);
         context.consider_dead(member, reason);
     }

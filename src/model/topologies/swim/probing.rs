@@ -42,9 +42,7 @@ impl Swim {
         let probe_number = state.probe.probe_number.wrapping_add(1);
         // Bad health extends the whole probe, but not the timeout of the direct ping.
         let deadline = now + self.heartbeat_schedule.interval.times(u64::from(state.health_score) + 1);
-        let (status, incarnation) = state
-            .record(target)
-            .map_or((MemberStatus::Alive, 0), |record| (record.status, record.incarnation));
+        let (status, incarnation) = (state.status(target), state.incarnation_of(target));
         state.probe = Probe {
             target,
             probe_number,

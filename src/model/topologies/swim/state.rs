@@ -4,7 +4,8 @@
 //! cluster as long as nothing happens.
 
 use super::broadcasts::BroadcastQueue;
-use super::messages::{MemberStatus, Update};
+use super::messages::MemberStatus;
+use super::records::Records;
 use super::timing::SuspicionTimeoutRange;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::NodeId;
@@ -25,10 +26,7 @@ pub(crate) struct MemberState {
     pub(super) gossip_scheduled: bool,
     /// When the first gossip is due. The others follow at multiples of the gossip interval.
     pub(super) gossip_phase: Span,
-    /// Members that are not simply alive with incarnation 0, sorted by id.
-    pub(super) records: Vec<MemberRecord>,
-    /// Their ids. Searching the records themselves would cause several times as many cache misses.
-    pub(super) recorded_members: Vec<NodeId>,
+    pub(super) records: Records,
     /// Probes of other members that asked me for help, until the target answers.
     pub(super) relayed_probes: Vec<RelayedProbe>,
 }
@@ -61,12 +59,16 @@ pub(super) struct ProbeCursor {
 /// What is known about another member.
 #[derive(Clone, Debug)]
 pub(super) struct MemberRecord {
-    pub(super) member: NodeId,
-    pub(super) status: MemberStatus,
     pub(super) incarnation: u64,
-    /// When the status last changed.
-    pub(super) changed_at: Time,
-    pub(super) suspicion: Option<Box<Suspicion>>,
+    pub(super) belief: Belief,
+}
+
+/// A status, with what belongs to it.
+#[derive(Clone, Debug)]
+pub(super) enum Belief {
+    Alive,
+    Suspect(Box<Suspicion>),
+    Dead { since: Time },
 }
 
 /// A member that is suspected, and by whom.
@@ -74,8 +76,9 @@ pub(super) struct MemberRecord {
 pub(super) struct Suspicion {
     timeout: SuspicionTimeoutRange,
     started: Time,
-    /// Who suspected it first, then who confirmed the suspicion.
-    suspected_by: Vec<NodeId>,
+    /// Who suspected it first.
+    suspected_by: NodeId,
+    confirmed_by: Vec<NodeId>,
     /// When the member is declared dead.
     pub(super) deadline: Time,
     /// Since when my own probe is unanswered; `None` if I only know of the suspicion from others.
@@ -90,71 +93,36 @@ pub(super) struct RelayedProbe {
 }
 
 impl MemberState {
-    /// The record of a member; `None` means alive with incarnation 0.
-    #[inline]
-    pub(super) fn record(&self, member: NodeId) -> Option<&MemberRecord> {
-        if self.records.is_empty() {
-            return None; // The usual case.
-        }
-        self.position_of(member).ok().map(|position| &self.records[position])
-    }
-
     #[inline]
     pub(super) fn status(&self, member: NodeId) -> MemberStatus {
-        self.record(member).map_or(MemberStatus::Alive, |record| record.status)
+        self.records.status(member)
     }
 
+    #[inline]
     pub(super) fn incarnation_of(&self, member: NodeId) -> u64 {
-        self.record(member).map_or(0, |record| record.incarnation)
-    }
-
-    /// The suspicion of a member, if it is suspected.
-    pub(super) fn suspicion(&mut self, member: NodeId) -> Option<&mut Suspicion> {
-        let position = self.position_of(member).ok()?;
-        self.records[position].suspicion.as_deref_mut()
-    }
-
-    /// Stores an update. Returns the previous status.
-    pub(super) fn apply_update(
-        &mut self,
-        update: Update,
-        suspicion: Option<Suspicion>,
-        now: Time,
-    ) -> MemberStatus {
-        let Update { member, status, incarnation, .. } = update;
-        let suspicion = suspicion.map(Box::new);
-        let record = MemberRecord { member, status, incarnation, changed_at: now, suspicion };
-        match self.position_of(member) {
-            Ok(position) => {
-                let before = std::mem::replace(&mut self.records[position], record);
-                if before.status == status {
-                    self.records[position].changed_at = before.changed_at;
-                }
-                before.status
-            }
-            Err(position) => {
-                self.records.insert(position, record);
-                self.recorded_members.insert(position, member);
-                MemberStatus::Alive
-            }
-        }
+        self.records.get(member).map_or(0, |record| record.incarnation)
     }
 
     /// Counts the members again, without those that have been dead for longer than `gossip_to_dead`.
     pub(super) fn recount_members(&mut self, all: u32, gossip_to_dead: Span, now: Time) {
-        let long_dead = self.records.iter().filter(|record| record.is_long_dead(gossip_to_dead, now));
+        let long_dead = self.records.iter().filter(|(_, record)| record.is_long_dead(gossip_to_dead, now));
         self.members = all - long_dead.count() as u32;
-    }
-
-    fn position_of(&self, member: NodeId) -> Result<usize, usize> {
-        self.recorded_members.binary_search(&member)
     }
 }
 
 impl MemberRecord {
+    #[inline]
+    pub(super) fn status(&self) -> MemberStatus {
+        match self.belief {
+            Belief::Alive => MemberStatus::Alive,
+            Belief::Suspect(_) => MemberStatus::Suspect,
+            Belief::Dead { .. } => MemberStatus::Dead,
+        }
+    }
+
     /// Whether the member has been dead for longer than `gossip_to_dead`.
     pub(super) fn is_long_dead(&self, gossip_to_dead: Span, now: Time) -> bool {
-        self.status == MemberStatus::Dead && now - self.changed_at > gossip_to_dead
+        matches!(self.belief, Belief::Dead { since } if now - since > gossip_to_dead)
     }
 }
 
@@ -190,17 +158,28 @@ impl Suspicion {
         now: Time,
     ) -> Suspicion {
         let deadline = now + timeout.after_confirmations(0);
-        Suspicion { timeout, started: now, suspected_by: vec![from], deadline, silent_since }
+        Suspicion {
+            timeout,
+            started: now,
+            suspected_by: from,
+            confirmed_by: Vec::new(),
+            deadline,
+            silent_since,
+        }
+    }
+
+    /// Whether it has all the confirmations that can shorten it.
+    pub(super) fn is_confirmed(&self) -> bool {
+        self.confirmed_by.len() as u32 >= self.timeout.confirmations
     }
 
     /// Another member suspects, too. Returns whether this was a new confirmation, which can shorten the timeout.
     pub(super) fn confirm(&mut self, from: NodeId) -> bool {
-        let confirmations = self.suspected_by.len() as u32 - 1;
-        if confirmations >= self.timeout.confirmations || self.suspected_by.contains(&from) {
+        if self.is_confirmed() || self.suspected_by == from || self.confirmed_by.contains(&from) {
             return false;
         }
-        self.suspected_by.push(from);
-        self.deadline = self.started + self.timeout.after_confirmations(confirmations + 1);
+        self.confirmed_by.push(from);
+        self.deadline = self.started + self.timeout.after_confirmations(self.confirmed_by.len() as u32);
         true
     }
 }

@@ -1,0 +1,132 @@
+//! A long queue of updates, from which a message takes the first ones without sorting the rest.
+//!
+//! After a partition, each member has thousands of updates. They stay where they were added, in blocks. One word says which
+//! updates of a block were sent equally often, so a message moves a few words instead of its updates.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use super::{Broadcast, MAX_UPDATES};
+use crate::engine::protocol::node_map::NodeMap;
+use crate::model::topologies::swim::messages::Update;
+
+/// The updates of a block: one for each bit of a word.
+const BLOCK: usize = u64::BITS as usize;
+/// A backlog is worth building anew if it has stored this many times the updates that still wait.
+const STORED_PER_WAITING: usize = 16;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Backlog {
+    /// How often an update is sent.
+    pub limit: u32,
+    /// All that were added, the newest last.
+    updates: Vec<Update>,
+    /// For each block, the updates that were neither replaced nor sent often enough.
+    waiting: Vec<u64>,
+    len: usize,
+    /// The updates of each group. Some may have been replaced since.
+    groups: BTreeMap<Group, u64>,
+    /// Where the newest update about each member is.
+    positions: NodeMap<u32>,
+    /// A buffer for the updates of one message, by their groups.
+    sent: Vec<(Group, u64)>,
+}
+
+/// The updates of one block that were sent equally often. Groups are sent in their order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Group {
+    transmits: u32,
+    block: Reverse<u32>,
+}
+
+impl Backlog {
+    pub(super) fn of(mut broadcasts: Vec<Broadcast>, limit: u32) -> Backlog {
+        let mut backlog = Backlog { limit, ..Backlog::default() };
+        broadcasts.sort_unstable_by_key(|broadcast| broadcast.number);
+        broadcasts.into_iter().for_each(|broadcast| backlog.add(broadcast.update, broadcast.transmits));
+        backlog
+    }
+
+    /// How many updates wait.
+    pub(super) fn len(&self) -> usize {
+        self.len
+    }
+
+    pub(super) fn is_mostly_empty(&self) -> bool {
+        self.updates.len() > STORED_PER_WAITING * self.len
+    }
+
+    pub(super) fn add(&mut self, update: Update, transmits: u32) {
+        let position = self.updates.len();
+        if let Some(older) = self.positions.insert(update.member, position as u32) {
+            self.remove(older as usize / BLOCK, 1 << (older as usize % BLOCK));
+        }
+        let (block, bit) = (position / BLOCK, 1 << (position % BLOCK));
+        self.updates.push(update);
+        self.waiting.resize(block + 1, 0);
+        self.waiting[block] |= bit;
+        self.len += 1;
+        *self.groups.entry(Group { transmits, block: Reverse(block as u32) }).or_default() |= bit;
+    }
+
+    fn remove(&mut self, block: usize, bits: u64) {
+        self.len -= (self.waiting[block] & bits).count_ones() as usize;
+        self.waiting[block] &= !bits;
+    }
+
+    /// Fills `taken` with the updates for one message.
+    pub(super) fn take_updates(&mut self, taken: &mut Vec<Update>) {
+        // They join their next group afterwards, so that the message has none of them twice.
+        let mut sent = std::mem::take(&mut self.sent);
+        while taken.len() < MAX_UPDATES
+            && let Some(mut first) = self.groups.first_entry()
+        {
+            let (group, mut bits) = (*first.key(), 0);
+            let waiting = *first.get() & self.waiting[group.block()];
+            for position in newest_first(waiting).take(MAX_UPDATES - taken.len()) {
+                taken.push(self.updates[group.block() * BLOCK + position]);
+                bits |= 1 << position;
+            }
+            match waiting ^ bits {
+                0 => first.remove(),
+                rest => first.insert(rest),
+            };
+            sent.extend((bits != 0).then_some((group, bits)));
+        }
+        for (group, bits) in sent.drain(..) {
+            match group.transmits + 1 {
+                transmits if transmits >= self.limit => self.remove(group.block(), bits),
+                transmits => *self.groups.entry(Group { transmits, ..group }).or_default() |= bits,
+            }
+        }
+        self.sent = sent;
+    }
+
+    /// The updates that wait, in any order.
+    pub(super) fn broadcasts(&self) -> Vec<Broadcast> {
+        let mut broadcasts = Vec::with_capacity(self.len);
+        for (group, bits) in &self.groups {
+            for position in newest_first(bits & self.waiting[group.block()]) {
+                let number = group.block() * BLOCK + position;
+                let (update, transmits) = (self.updates[number], group.transmits);
+                broadcasts.push(Broadcast { update, transmits, number: number as u32 });
+            }
+        }
+        broadcasts
+    }
+}
+
+impl Group {
+    fn block(self) -> usize {
+        self.block.0 as usize
+    }
+}
+
+/// The positions of the bits that are set, the highest first.
+fn newest_first(mut bits: u64) -> impl Iterator<Item = usize> {
+    std::iter::from_fn(move || {
+        let position = bits.checked_ilog2()?;
+        bits ^= 1 << position;
+        Some(position as usize)
+    })
+}
