@@ -120,7 +120,7 @@ pub enum PauseScope {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, serde::Deserialize)]
 pub enum ResumeOrder {
     /// It checks the deadlines of the nodes that it watches, which seem to have been silent during the whole
-    /// pause. Everything else follows in the order in which it was due.
+    /// pause. Its expired timers follow, and only then the messages that would have been in time.
     #[default]
     #[serde(rename = "timers")]
     TimersFirst,

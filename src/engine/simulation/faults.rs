@@ -175,19 +175,17 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             let (pause, mut context) = (self.state.now - since, self.state.node_context(node_index));
             self.topology.on_resumed(&mut self.nodes[node_index.as_usize()], &mut context, pause);
         }
-        let is_before_checks = |event: &EventOf<T>| {
-            use ScheduledEvent::{Arrival, ConnectionRefused, MessageHandled};
-            resume_order == ResumeOrder::MessagesFirst
-                && matches!(event, Arrival { .. } | ConnectionRefused(_) | MessageHandled { .. })
+        let run = |simulation: &mut Self, step: ResumeStep| {
+            simulation
+                .handle_delayed_events(&delayed_events, &|event| resume_step(event, resume_order) == step)
         };
-        let is_verdict = |event: &EventOf<T>| matches!(event, ScheduledEvent::DeclareDeaths(..));
-        self.handle_delayed_events(&delayed_events, &is_before_checks);
+        run(self, ResumeStep::BeforeChecks);
         if scope == PauseScope::Process {
             self.run_missed_checks(node_index, since);
         }
-        // Rate-limited verdicts run directly after the checks.
-        self.handle_delayed_events(&delayed_events, &is_verdict);
-        self.handle_delayed_events(&delayed_events, &|event| !is_before_checks(event) && !is_verdict(event));
+        for step in [ResumeStep::Verdicts, ResumeStep::Timers, ResumeStep::Rest] {
+            run(self, step);
+        }
     }
 
     /// An observer runs the checks that it has missed while it was paused.
@@ -518,6 +516,28 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
                 );
             }
         }
+    }
+}
+
+/// The order in which a node handles what has waited. Within a step, it keeps the order in which the events were due.
+#[derive(Clone, Copy, PartialEq)]
+enum ResumeStep {
+    BeforeChecks,
+    /// Those that a rate limit has delayed.
+    Verdicts,
+    Timers,
+    Rest,
+}
+
+fn resume_step<M, T>(event: &ScheduledEvent<M, T>, order: ResumeOrder) -> ResumeStep {
+    use ScheduledEvent::{Arrival, ConnectionRefused, DeclareDeaths, MessageHandled, Timer};
+    match (event, order) {
+        (Arrival { .. } | ConnectionRefused(_) | MessageHandled { .. }, ResumeOrder::MessagesFirst) => {
+            ResumeStep::BeforeChecks
+        }
+        (DeclareDeaths(..), _) => ResumeStep::Verdicts,
+        (Timer { .. }, ResumeOrder::TimersFirst) => ResumeStep::Timers,
+        _ => ResumeStep::Rest,
     }
 }
 
