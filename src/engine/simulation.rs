@@ -39,7 +39,7 @@ use super::outcome::history::History;
 use super::outcome::message_counts::MessageCounts;
 use super::outcome::run_outcome::Outcome;
 use super::protocol::cluster::{Cluster, NodeId, Pair};
-use super::protocol::{Detector, FaultEvent, Properties, Topology};
+use super::protocol::{Detector, FaultEvent, PauseScope, Properties, Topology};
 use super::rng::RandomStreams;
 use crate::base::units::time::Time;
 use crate::engine::protocol::FaultEffect;
@@ -220,6 +220,8 @@ pub(crate) struct Footprint {
 enum ScheduledEvent<M, T> {
     /// A message arrives. `channel` says on which of several parallel channels it was sent.
     Arrival { channel: u8, in_flight: InFlight<M> },
+    /// A message leaves a process whose output was blocked.
+    Departure(InFlight<M>),
     /// Something happens on a TCP connection.
     Tcp(ConnectionId, TcpEvent),
     /// The answer "connection refused" arrives at the sender of this message.
@@ -359,13 +361,14 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     fn handle_event(&mut self, event: EventOf<T>) {
         match event {
             ScheduledEvent::Arrival { channel, in_flight } => self.message_arrived(channel, in_flight),
+            ScheduledEvent::Departure(in_flight) => self.state.depart(in_flight),
             ScheduledEvent::Tcp(connection_id, event) => self.handle_tcp_event(connection_id, event),
             ScheduledEvent::ConnectionRefused(in_flight) => self.refusal_arrived(in_flight),
             ScheduledEvent::CloseConnection(close) => self.state.close_connection(close),
             ScheduledEvent::ConnectionClosed(close) => self.connection_closed(close),
             ScheduledEvent::MessageHandled { node_index, generation } => {
                 if self.state.node_states[node_index.as_usize()].generation() == generation
-                    && !self.state.delay_if_paused(node_index, event)
+                    && !self.state.delay_io(node_index, event)
                 {
                     self.finish_handling(node_index);
                 }
@@ -514,7 +517,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             if self.state.node_states[node_index.as_usize()].has(NodeFlag::ApplicationPaused)
                 && self.state.needs_application(&in_flight.message)
             {
-                return self.state.wait_for_paused_receiver(channel, in_flight, true);
+                return self.state.wait_for_paused_receiver(channel, in_flight, PauseScope::Application);
             }
             self.state.log_message(channel, &in_flight, MessageStep::Received);
             self.process_message(channel, in_flight);
@@ -533,7 +536,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     fn connection_refused(&mut self, in_flight: InFlight<T::Message>) {
         let InFlight { sent: PackedTime(sent), from, to, message } = in_flight;
         let is_up = self.state.node_states[from.as_usize()].is_up();
-        if is_up && !self.state.delay_if_paused(from, ScheduledEvent::ConnectionRefused(in_flight)) {
+        if is_up && !self.state.delay_io(from, ScheduledEvent::ConnectionRefused(in_flight)) {
             let receiver = self.state.node_order.node_at(to);
             self.state.log_message(0, &in_flight, MessageStep::ConnectionRefused);
             let mut context = self.state.node_context(from);

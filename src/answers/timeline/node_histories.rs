@@ -90,6 +90,7 @@ fn describe(effect: &FaultEffect) -> (NodeCondition, String) {
         FaultEffect::Hang => (NodeCondition::Crashed, "the application hangs, but heartbeats continue"),
         FaultEffect::Pause(pause) => match pause.scope {
             PauseScope::Process => (NodeCondition::Paused, "the process is paused"),
+            PauseScope::Io => (NodeCondition::Paused, "input and output are blocked, but timers go on"),
             PauseScope::Application => {
                 (NodeCondition::Paused, "the application is paused, but heartbeats continue")
             }

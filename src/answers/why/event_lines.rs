@@ -213,6 +213,12 @@ impl EventDescriber<'_, '_> {
             (FaultEffect::Crash { .. }, false) => format!("{node} restarts"),
             (FaultEffect::Hang, true) => format!("{node} hangs"),
             (FaultEffect::Hang, false) => format!("{node} works again"),
+            (FaultEffect::Pause(pause), _) if pause.scope == PauseScope::Io => {
+                format!(
+                    "{node} {}",
+                    if starts { "is blocked in input and output" } else { "can send and receive again" }
+                )
+            }
             (FaultEffect::Pause(pause), _) => {
                 let is_application = pause.scope == PauseScope::Application;
                 let who = if is_application { format!("the application of {node}") } else { node };

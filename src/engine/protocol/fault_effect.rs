@@ -107,13 +107,15 @@ pub struct PauseEffect {
 }
 
 /// Which part of a process is paused.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum PauseScope {
     /// The whole process.
     Process,
     /// All threads except the one that sends and receives heartbeats.
     Application,
+    /// Sending and receiving block, while timers and checks go on.
+    Io,
 }
 
 /// What a process does first when it resumes.

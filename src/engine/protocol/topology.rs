@@ -128,6 +128,12 @@ pub(crate) trait Topology: Sync {
         true
     }
 
+    /// Whether this timer waits while input and output are blocked, because its thread is stuck in sending. Any other timer
+    /// expires, and only the messages that it sends wait.
+    fn waits_for_io(&self, _node: &Self::Node, timer: &Self::Timer) -> bool {
+        self.sends_on_timer(timer)
+    }
+
     // The fast path, which is optional. It needs [`Properties::has_exchanges`].
 
     /// Describes what `on_timer` and `on_message` will do for this timer in each round, and adds the receivers in the

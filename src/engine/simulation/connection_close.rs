@@ -107,7 +107,7 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         }
         let is_up = state.node_states[pair.observer.as_usize()].is_up();
         if !is_up
-            || state.delay_if_paused(
+            || state.delay_io(
                 pair.observer,
                 ScheduledEvent::ConnectionClosed(ConnectionClose { has_arrived: true, ..close }),
             )

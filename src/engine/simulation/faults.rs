@@ -47,7 +47,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             for detector in &mut state.detectors {
                 detector.partitions.start(fault_id, partition, state.setup.cluster, node);
             }
-            state.shortcuts.delivers_directly = false;
+            state.update_shortcuts();
         }
         // Another crash or pause of the same node changes nothing.
         let has_effect = match (effect, node_index) {
@@ -148,8 +148,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 for detector in &mut state.detectors {
                     detector.partitions.end(fault_id, state.now);
                 }
-                state.shortcuts.delivers_directly =
-                    state.partitions().is_empty() && state.setup.event_filter.is_none();
+                state.update_shortcuts();
             }
             (FaultEffect::Degradation(_), _) => state.transit.network.end_degradation(fault_id, node),
             (_, None) => (),
@@ -170,7 +169,11 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     /// A node handles what was due during its pause.
     fn resume(&mut self, node_index: NodeIndex, scope: PauseScope, paused_node: PausedNode<EventOf<T>>) {
         let PausedNode { since, resume_order, delayed_events, .. } = paused_node;
-        let resume_order = resume_order.unwrap_or(self.state.properties.on_resume);
+        let resume_order = match scope {
+            // Its timeouts have expired while it could not read.
+            PauseScope::Io => ResumeOrder::TimersFirst,
+            _ => resume_order.unwrap_or(self.state.properties.on_resume),
+        };
         if scope == PauseScope::Process {
             let (pause, mut context) = (self.state.now - since, self.state.node_context(node_index));
             self.topology.on_resumed(&mut self.nodes[node_index.as_usize()], &mut context, pause);
@@ -249,12 +252,12 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             if refuses_connections {
                 state.send_refusal(in_flight);
             }
-        } else if node_state.has(NodeFlag::Paused)
+        } else if let Some(scope) = node_state.stops_io()
             && state.properties.host_message != Some(T::message_kind(&in_flight.message))
         {
-            state.wait_for_paused_receiver(channel, in_flight, false);
+            state.wait_for_paused_receiver(channel, in_flight, scope);
         } else if node_state.has(NodeFlag::ApplicationPaused) && state.needs_application(&in_flight.message) {
-            state.wait_for_paused_receiver(channel, in_flight, true);
+            state.wait_for_paused_receiver(channel, in_flight, PauseScope::Application);
         } else if node_state.has(NodeFlag::QueuesMessages) {
             state.enqueue(channel, in_flight, arrived);
         } else {
@@ -271,17 +274,28 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         generation: u32,
         timer: T::Timer,
     ) {
-        let state = &mut self.state;
-        if state.node_states[node_index.as_usize()].generation() != generation {
+        if self.state.node_states[node_index.as_usize()].generation() != generation {
             return;
         }
-        if state.delay_if_paused(node_index, ScheduledEvent::Timer { node_index, generation, timer }) {
-            if self.topology.sends_on_timer(&timer) {
-                state.action_delayed(node_index);
-            }
-        } else {
-            self.timer_expired(node_index, timer);
+        let Some(scope) = self.pause_that_delays(node_index, &timer) else {
+            return self.timer_expired(node_index, timer);
+        };
+        let state = &mut self.state;
+        state.faults.paused(scope).delay(
+            node_index,
+            ScheduledEvent::Timer { node_index, generation, timer },
+            state.now,
+        );
+        if self.topology.sends_on_timer(&timer) {
+            state.action_delayed(node_index);
         }
+    }
+
+    /// The pause for which a timer must wait, if there is one.
+    fn pause_that_delays(&self, node_index: NodeIndex, timer: &T::Timer) -> Option<PauseScope> {
+        let node = &self.nodes[node_index.as_usize()];
+        let scope = self.state.node_states[node_index.as_usize()].stops_io();
+        scope.filter(|scope| *scope == PauseScope::Process || self.topology.waits_for_io(node, timer))
     }
 
     /// A timer in the ring expires at a node that does not act as usual or has crashed since the start of the
@@ -313,19 +327,19 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         periodic_timer: PeriodicTimer<T::Timer>,
         position: TimerPosition,
     ) {
-        let state = &mut self.state;
         let PeriodicTimer { node_index, generation, missed, timer, .. } = periodic_timer;
-        if !state.node_states[node_index.as_usize()].has(NodeFlag::Paused) {
+        let Some(scope) = self.pause_that_delays(node_index, &timer) else {
             return self.timer_expired(node_index, timer);
-        }
+        };
+        let state = &mut self.state;
         state.action_delayed(node_index);
         let expires_later = match missed {
-            MissedTimers::One => state.faults.paused_processes.delay_first_timer(node_index, position),
+            MissedTimers::One => state.faults.paused(scope).delay_first_timer(node_index, position),
             MissedTimers::None => false,
             MissedTimers::All => true,
         };
         if expires_later {
-            state.faults.paused_processes.delay(
+            state.faults.paused(scope).delay(
                 node_index,
                 ScheduledEvent::Timer { node_index, generation, timer },
                 state.now,
@@ -392,7 +406,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     }
 
     /// A paused node delays or skips something that it should do now.
-    fn action_delayed(&mut self, node_index: NodeIndex) {
+    pub(super) fn action_delayed(&mut self, node_index: NodeIndex) {
         for detector in &mut self.detectors {
             detector.action_delayed(node_index, self.now);
         }
@@ -401,24 +415,21 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// A paused process crashes: the messages that waited for it are lost.
     fn clear_pauses(&mut self, node_index: NodeIndex) {
-        let node_state = &mut self.node_states[node_index.as_usize()];
-        node_state.set(NodeFlag::Paused, false);
-        node_state.set(NodeFlag::ApplicationPaused, false);
-        let waiting = self
-            .faults
-            .paused_processes
-            .clear(node_index)
-            .into_iter()
-            .chain(self.faults.paused_applications.clear(node_index));
+        let mut waiting = Vec::new();
+        for scope in [PauseScope::Process, PauseScope::Application, PauseScope::Io] {
+            self.node_states[node_index.as_usize()].set(scope.into(), false);
+            waiting.extend(self.faults.paused(scope).clear(node_index));
+        }
         for event in waiting {
             match event {
                 ScheduledEvent::Arrival { channel, in_flight } => self.discard_unread(channel, &in_flight),
+                ScheduledEvent::Departure(in_flight) => self.release_payload(&in_flight),
                 // No other timer of this connection may be left to end it.
                 ScheduledEvent::Tcp(id, _) if self.transit.tcp_connections.exists(id) => self.discard_all(id),
                 _ => (),
             }
         }
-        self.agenda.periodic_timers.keeps_positions = !self.faults.paused_processes.is_empty();
+        self.update_shortcuts();
     }
 
     /// A pause fault starts. Returns true if it pauses a node that was running.
@@ -427,14 +438,10 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         if node_state.has(NodeFlag::Down) {
             return false;
         }
-        let (paused_nodes, flag) = match pause.scope {
-            PauseScope::Process => (&mut self.faults.paused_processes, NodeFlag::Paused),
-            PauseScope::Application => (&mut self.faults.paused_applications, NodeFlag::ApplicationPaused),
-        };
-        let was_running = !node_state.has(flag);
-        node_state.set(flag, true);
-        paused_nodes.pause(node_index, fault_id, pause, self.now);
-        self.agenda.periodic_timers.keeps_positions = !self.faults.paused_processes.is_empty();
+        let was_running = !node_state.has(pause.scope.into());
+        node_state.set(pause.scope.into(), true);
+        self.faults.paused(pause.scope).pause(node_index, fault_id, pause, self.now);
+        self.update_shortcuts();
         was_running
     }
 
@@ -445,13 +452,9 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         fault_id: u64,
         scope: PauseScope,
     ) -> Option<PausedNode<EventOf<T>>> {
-        let (paused_nodes, flag) = match scope {
-            PauseScope::Process => (&mut self.faults.paused_processes, NodeFlag::Paused),
-            PauseScope::Application => (&mut self.faults.paused_applications, NodeFlag::ApplicationPaused),
-        };
-        let paused_node = paused_nodes.resume(node_index, fault_id)?;
-        self.node_states[node_index.as_usize()].set(flag, false);
-        self.agenda.periodic_timers.keeps_positions = !self.faults.paused_processes.is_empty();
+        let paused_node = self.faults.paused(scope).resume(node_index, fault_id)?;
+        self.node_states[node_index.as_usize()].set(scope.into(), false);
+        self.update_shortcuts();
         if scope == PauseScope::Process {
             for detector in &mut self.detectors {
                 detector.observer_resumed(node_index, paused_node.since, self.now);
@@ -530,11 +533,12 @@ enum ResumeStep {
 }
 
 fn resume_step<M, T>(event: &ScheduledEvent<M, T>, order: ResumeOrder) -> ResumeStep {
-    use ScheduledEvent::{Arrival, ConnectionRefused, DeclareDeaths, MessageHandled, Timer};
+    use ScheduledEvent::{Arrival, ConnectionRefused, DeclareDeaths, Departure, MessageHandled, Timer};
     match (event, order) {
         (Arrival { .. } | ConnectionRefused(_) | MessageHandled { .. }, ResumeOrder::MessagesFirst) => {
             ResumeStep::BeforeChecks
         }
+        (Departure(_), _) => ResumeStep::BeforeChecks,
         (DeclareDeaths(..), _) => ResumeStep::Verdicts,
         (Timer { .. }, ResumeOrder::TimersFirst) => ResumeStep::Timers,
         _ => ResumeStep::Rest,

@@ -1,7 +1,7 @@
 //! What happens to a message between the node that sends it and the node that handles it.
 
 use super::state::SimulationState;
-use super::{DeliveredOf, InFlight, ScheduledEvent};
+use super::{DeliveredOf, InFlight, PackedTime, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{Event, MessageInfo, MessageStep};
 use crate::engine::monitoring::DropReason;
@@ -10,7 +10,7 @@ use crate::engine::network::tcp::DisconnectPolicy;
 use crate::engine::network::{Delivery, Link, MessageKey, Transport};
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Detector, MESSAGE_BYTES, Topology};
+use crate::engine::protocol::{Detector, MESSAGE_BYTES, PauseScope, Topology};
 use crate::engine::rng::RandomPurpose;
 
 impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
@@ -86,6 +86,25 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         }
     }
 
+    /// A message waits in its sender, whose output is blocked.
+    #[cold]
+    pub(super) fn hold_back(&mut self, in_flight: InFlight<T::Message>) {
+        self.add_payload_reference(&in_flight);
+        self.action_delayed(in_flight.from);
+        self.faults.blocked_processes.delay(in_flight.from, ScheduledEvent::Departure(in_flight), self.now);
+    }
+
+    /// Sends a message that was held back, unless its sender has another pause.
+    #[cold]
+    pub(super) fn depart(&mut self, in_flight: InFlight<T::Message>) {
+        if !self.delay_io(in_flight.from, ScheduledEvent::Departure(in_flight)) {
+            // Messages that leave together need different random numbers.
+            let position = in_flight.sent.0.nanos() as u32;
+            self.send_with_extras(InFlight { sent: PackedTime(self.now), ..in_flight }, position);
+            self.release_payload(&in_flight);
+        }
+    }
+
     /// Records what happens to a message, if this run records events.
     #[inline]
     pub(super) fn log_message(&mut self, channel: u8, in_flight: &InFlight<T::Message>, step: MessageStep) {
@@ -135,19 +154,14 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         self.release_payload(in_flight);
     }
 
-    /// A message waits for a process, or only for its application, to resume.
+    /// A message waits for a process, or for a part of it, to resume.
     pub(super) fn wait_for_paused_receiver(
         &mut self,
         channel: u8,
         in_flight: InFlight<T::Message>,
-        by_application: bool,
+        scope: PauseScope,
     ) {
-        let paused_nodes = if by_application {
-            &mut self.faults.paused_applications
-        } else {
-            &mut self.faults.paused_processes
-        };
-        let rejected = paused_nodes.store_message(
+        let rejected = self.faults.paused(scope).store_message(
             in_flight.to,
             ScheduledEvent::Arrival { channel, in_flight },
             self.now,

@@ -106,6 +106,9 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         self.sent_messages += 1;
         if self.state.shortcuts.delivers_directly && self.state.transit.network.is_plain() {
             self.state.send_plain(InFlight { sent, from, to, message }, position);
+        } else if self.sender.1 == from && self.state.node_states[from.as_usize()].has(NodeFlag::IoBlocked) {
+            // A blocked process handles no message. If it seems to, its host answers.
+            self.state.hold_back(InFlight { sent, from, to, message });
         } else {
             self.state.send_with_extras(InFlight { sent, from, to, message }, position);
         }

@@ -1,5 +1,7 @@
 //! The true state of a node, which protocols cannot see: whether it is up, and which faults affect it.
 
+use crate::engine::protocol::PauseScope;
+
 /// The true state of one node.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct NodeState {
@@ -28,6 +30,18 @@ pub(crate) enum NodeFlag {
     QueuesMessages = 16,
     /// The clock runs too fast or too slow.
     ClockDrifts = 32,
+    /// The process can neither send nor receive. Its timers go on.
+    IoBlocked = 64,
+}
+
+impl From<PauseScope> for NodeFlag {
+    fn from(scope: PauseScope) -> NodeFlag {
+        match scope {
+            PauseScope::Process => NodeFlag::Paused,
+            PauseScope::Application => NodeFlag::ApplicationPaused,
+            PauseScope::Io => NodeFlag::IoBlocked,
+        }
+    }
 }
 
 impl NodeState {
@@ -59,6 +73,11 @@ impl NodeState {
     pub(crate) fn set(&mut self, flag: NodeFlag, value: bool) {
         self.generation_and_flags &= !(flag as u64);
         self.generation_and_flags |= u64::from(value) * flag as u64;
+    }
+
+    /// The pause that keeps the process from sending and receiving, if there is one.
+    pub(crate) fn stops_io(&self) -> Option<PauseScope> {
+        [PauseScope::Process, PauseScope::Io].into_iter().find(|scope| self.has((*scope).into()))
     }
 
     /// Whether the process is running.

@@ -24,7 +24,7 @@ use crate::engine::outcome::message_counts::MessageCounts;
 use crate::engine::outcome::peak_load::PeakLoad;
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::payloads::Payloads;
-use crate::engine::protocol::{Detector, FaultEffect, Latency, Properties, Topology};
+use crate::engine::protocol::{Detector, FaultEffect, Latency, PauseScope, Properties, Topology};
 use crate::engine::rng::{RandomPurpose, RandomStreams};
 use crate::engine::simulation::event_queue::Queue;
 use crate::engine::simulation::node_state::{NodeFlag, NodeState};
@@ -78,6 +78,7 @@ pub(super) struct ActiveFaults<'a, T: Topology> {
     pub(super) clock_drifts: BTreeMap<NodeIndex, ByFault<f64>>,
     pub(super) paused_processes: PausedNodes<EventOf<T>>,
     pub(super) paused_applications: PausedNodes<EventOf<T>>,
+    pub(super) blocked_processes: PausedNodes<EventOf<T>>,
     /// The faults by which nodes hang.
     pub(super) hangs: BTreeMap<NodeId, BTreeSet<u64>>,
     /// When an action last killed a node, or will kill it.
@@ -92,8 +93,18 @@ impl<T: Topology> ActiveFaults<'_, T> {
             clock_drifts: BTreeMap::new(),
             paused_processes: PausedNodes::new(),
             paused_applications: PausedNodes::new(),
+            blocked_processes: PausedNodes::new(),
             hangs: BTreeMap::new(),
             kill_times: BTreeMap::new(),
+        }
+    }
+
+    /// The nodes of which this part is paused.
+    pub(super) fn paused(&mut self, scope: PauseScope) -> &mut PausedNodes<EventOf<T>> {
+        match scope {
+            PauseScope::Process => &mut self.paused_processes,
+            PauseScope::Application => &mut self.paused_applications,
+            PauseScope::Io => &mut self.blocked_processes,
         }
     }
 }
@@ -111,7 +122,7 @@ pub(super) struct Counters {
 pub(super) struct Shortcuts<'a> {
     /// `None` if all messages go through the event queue.
     pub(super) fast_path: Option<Box<FastPath<'a>>>,
-    /// Whether there is no partition and no event log, so that a message needs no further checks.
+    /// Whether there is no partition, no blocked process and no event log, so that a message needs no further checks.
     pub(super) delivers_directly: bool,
     /// Whether any detector can have notifications.
     pub(super) can_have_notifications: bool,
@@ -280,6 +291,21 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
             self.faults.paused_processes.delay(node_index, event, self.now);
         }
         is_paused
+    }
+
+    /// The same for input and output, which also wait while they are blocked.
+    pub(super) fn delay_io(&mut self, node_index: NodeIndex, event: EventOf<T>) -> bool {
+        let scope = self.node_states[node_index.as_usize()].stops_io();
+        scope.inspect(|scope| self.faults.paused(*scope).delay(node_index, event, self.now)).is_some()
+    }
+
+    /// A partition, a pause of the process or of its input and output has begun or ended.
+    pub(super) fn update_shortcuts(&mut self) {
+        let none_is_blocked = self.faults.blocked_processes.is_empty();
+        self.shortcuts.delivers_directly =
+            none_is_blocked && self.partitions().is_empty() && self.setup.event_filter.is_none();
+        self.agenda.periodic_timers.keeps_positions =
+            !(none_is_blocked && self.faults.paused_processes.is_empty());
     }
 
     /// How long a span on the clock of a node takes in true time.

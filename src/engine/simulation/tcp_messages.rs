@@ -279,7 +279,7 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
             _ if state.has_crashed(client) || state.has_crashed(server) => state.discard_all(id),
             // The kernel does this even while the process is paused.
             TcpEvent::Retransmit(direction) => state.retransmit(id, direction),
-            _ if state.delay_if_paused(client.0, ScheduledEvent::Tcp(id, event)) => (),
+            _ if state.delay_io(client.0, ScheduledEvent::Tcp(id, event)) => (),
             TcpEvent::GiveUp => state.give_up_if_due(id),
             TcpEvent::Connect => state.reconnect(id),
         }

@@ -51,7 +51,7 @@ fn silenced_node(target: FaultTarget, effect: &FaultEffect) -> Option<NodeId> {
             _ => None,
         },
         (FaultTarget::Node(node), FaultEffect::Crash { .. }) => Some(node),
-        (FaultTarget::Node(node), FaultEffect::Pause(pause)) if pause.scope == PauseScope::Process => {
+        (FaultTarget::Node(node), FaultEffect::Pause(pause)) if pause.scope != PauseScope::Application => {
             Some(node)
         }
         _ => None,

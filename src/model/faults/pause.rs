@@ -1,9 +1,8 @@
 //! A process is paused, and continues later as if nothing had happened: garbage collection, a suspended
 //! virtual machine, a debugger.
 //!
-//! It keeps its memory. Timers and messages that were due during the pause are handled when it resumes.
-
-use serde::{Deserialize, Serialize};
+//! It keeps its memory. Timers and messages that were due during the pause are handled when it resumes. A machine that
+//! swaps or starves is worse: its timers go on while its messages wait, so it takes the others for dead.
 
 use super::{FaultReadContext, FaultSchedule};
 use crate::base::config::{Keyword, TableReader, default, optional};
@@ -18,8 +17,9 @@ crate::table! {
     pub struct Pause(context: FaultReadContext<'_>) {
         #[serde(flatten)]
         pub(super) schedule: FaultSchedule,
-        /// What is paused: the whole process, or only the application, so that heartbeats continue.
-        scope: PausedPart = default(PausedPart::Process),
+        /// What is paused: the whole process; only the application, so that heartbeats continue; or only input and output,
+        /// so that timeouts expire.
+        scope: PauseScope = default(PauseScope::Process),
         /// How many messages can wait for the paused process. Further ones are dropped.
         receive_buffer: Option<u32> = optional().or("no limit"),
         /// What the process handles first after the pause. Only if the whole process is paused.
@@ -28,22 +28,12 @@ crate::table! {
     check Pause::check;
 }
 
-/// Which threads are paused.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-enum PausedPart {
-    /// All threads.
-    Process,
-    /// All but the thread that sends and receives heartbeats.
-    Application,
-}
-
-impl Keyword for PausedPart {}
+impl Keyword for PauseScope {}
 
 impl Pause {
     fn check(&mut self, table: &TableReader<'_>, _: &FaultReadContext<'_>) {
-        if self.scope == PausedPart::Application && table.has("on_resume") {
-            let reason = "if only the application is paused, timers keep running";
+        if self.scope != PauseScope::Process && table.has("on_resume") {
+            let reason = "timers keep running unless the whole process is paused";
             table.report("on_resume", reason, "leave on_resume out, or write scope = \"process\"");
         }
     }
@@ -55,17 +45,14 @@ impl Pause {
 
     /// Whether the thread that sends and receives heartbeats keeps running.
     pub(crate) fn keeps_heartbeats(&self) -> bool {
-        self.scope == PausedPart::Application
+        self.scope == PauseScope::Application
     }
 }
 
 impl Fault for Pause {
     fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
         let pause = PauseEffect {
-            scope: match self.scope {
-                PausedPart::Process => PauseScope::Process,
-                PausedPart::Application => PauseScope::Application,
-            },
+            scope: self.scope,
             receive_buffer: self.receive_buffer.unwrap_or(u32::MAX),
             on_resume: self.on_resume,
         };

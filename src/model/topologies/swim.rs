@@ -173,6 +173,14 @@ impl Topology for Swim {
         !matches!(timer, Timer::ProbeFailed(_) | Timer::SuspicionTimeout(_))
     }
 
+    fn waits_for_io(&self, state: &MemberState, timer: &Timer) -> bool {
+        match timer {
+            // The time of a probe runs from before its ping is sent. So one probe begins, and fails if it is stuck for long.
+            Timer::Probe(_) => state.probe.in_progress,
+            _ => self.sends_on_timer(timer),
+        }
+    }
+
     fn start(&self, context: &mut impl Context<Self>) -> MemberState {
         let (me, now) = (context.me(), context.now());
         let members = context.cluster().members;

@@ -159,7 +159,7 @@ const WORDS: &[(&str, &[&str])] = &[
             "kind = 'crash', nodes = NODES, connections = <'time-out'|'refused'>, TIMING",
             "kind = 'hang', nodes = NODES, TIMING",
             "kind = 'pause', nodes = NODES<|, on_resume = 'messages'|, on_resume = 'timers'><|, receive_buffer = 2>, TIMING",
-            "kind = 'pause', nodes = NODES, scope = <'process'|'application'>, TIMING",
+            "kind = 'pause', nodes = NODES, scope = <'process'|'application'|'io'|'io'>, TIMING",
             "kind = 'slow', nodes = NODES, added_delay = <'100ms'|{ kind = 'exponential', mean = '300ms' }>, TIMING",
             "kind = 'partition', isolate = NODES<|, direction = 'both'|, direction = 'in'|, direction = 'out'>, TIMING",
             "kind = 'partition', <isolate = NODES|groups = ['n0', 'n1..n2']>, TIMING",
