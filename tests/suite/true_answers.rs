@@ -37,6 +37,16 @@ fn the_detection_time_of_tune_is_that_of_plain_runs_with_the_faults_that_last() 
     }
 }
 
+/// The tail of this latency makes the timeout grow for minutes. A node that restarts begins again with 2 s.
+#[test]
+fn the_detection_time_of_tune_is_that_of_observers_that_have_finished_learning() {
+    let scenario = "replications = 400\nwarmup = '3m'\nduration = '5m'\ncluster.nodes = 2\ntopology.kind = 'pairs'\n\
+        detector = { kind = 'percentile', timeout = '2s', max = '9s', hold = '20s', window = '30s' }\n\
+        network.latency = { kind = 'exponential', mean = '10ms' }\n\
+        faults = [{ kind = 'crash', nodes = 'n0', at = { between = ['3m', '4m'] } }]";
+    assert_same_detection_time(scenario, "-", "");
+}
+
 /// HDFS checks its nodes every 200 s here. Crashes that share a phase of this check all take the same time.
 #[test]
 fn the_trials_of_tune_meet_a_slow_periodic_check_in_every_phase() {

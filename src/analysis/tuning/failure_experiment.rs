@@ -5,6 +5,7 @@
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
 use crate::engine::protocol::Latency;
+use crate::model::detectors::DetectorKind;
 use crate::model::faults::{Failure, FaultConfig, Target};
 use crate::model::metrics::Statistic;
 use crate::model::scenario::Scenario;
@@ -91,7 +92,7 @@ impl FailureExperiment {
         let failover =
             scenario.clients.map_or(0.0, |clients| expected + clients.delay_after_verdict().seconds());
         let length = (rounds.length * expected).max(failover);
-        let recovery = scale.recovery + scale.restart.unwrap_or(0.0);
+        let recovery = scale.recovery + scale.restart.unwrap_or(0.0) + time_to_learn_again(scenario);
         let window = start_window(scenario, &lasting, length, runs * rounds_per_run);
         let busy = length + recovery + rounds.rest * expected + (window - interval);
         let every = ((busy / interval).ceil() + HEARTBEATS_BETWEEN_ROUNDS) * interval;
@@ -117,6 +118,7 @@ impl FailureExperiment {
                 let heartbeats = self.longer_by
                     * f64::from(cluster.members)
                     * scenario.time_scale().heartbeats.max(MIN_HEARTBEATS);
+                let heartbeats = heartbeats + time_to_learn_again(scenario) / scenario.time_scale().gap;
                 let count = self.count * ((HEARTBEATS_FOR_ELECTIONS / heartbeats) as u64).max(1);
                 Rounds {
                     nodes: Target::leader(),
@@ -144,6 +146,17 @@ impl FailureExperiment {
             }
         }
     }
+}
+
+/// How long a node that has failed needs until it observes the others as before.
+///
+/// `percentile` moves its timeout in slow steps, so a new observer can be many times faster than an old one. The other
+/// detectors that learn are slower at first, which is the safe side.
+fn time_to_learn_again(scenario: &Scenario) -> f64 {
+    let do_members_observe =
+        scenario.cluster().non_members() == 0 || scenario.topology_properties().elects_leader;
+    let learns_in_steps = matches!(scenario.detector.kind, DetectorKind::Percentile(_));
+    if do_members_observe && learns_in_steps { scenario.time_scale().warmup } else { 0.0 }
 }
 
 /// The time within which the failures of a round start. It covers everything periodic, because failures in the same phase
