@@ -20,7 +20,7 @@ pub(crate) mod payloads;
 mod topology;
 
 pub(crate) use super::network::receive_queue::Capacity;
-pub(crate) use super::network::tcp::{DisconnectPolicy, MessageRole};
+pub(crate) use super::network::tcp::{DisconnectPolicy, MessageRole, handshake_timeout};
 pub(crate) use super::outcome::ElectionRole;
 pub(crate) use super::simulation::periodic_timers::MissedTimers;
 pub(crate) use context::Context;

@@ -49,7 +49,7 @@ pub enum RandomPurpose {
     BurstLoss = 15,
     /// Whether a message arrives twice. Entity: the link; index: the send time.
     Duplicate = 16,
-    /// How long a client waits before it connects again. Entity: the link; index: the time.
+    /// When or to whom a node connects again. Entity: the link or the node; index: the time.
     Reconnect = 17,
     /// Which faults a run of fault sampling has, and when.
     FaultSample = 18,

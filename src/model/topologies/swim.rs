@@ -7,6 +7,7 @@
 //! - `probing`: pings, indirect probes, acks and nacks.
 //! - `membership`: alive, suspect and dead; when a suspicion times out; refutation.
 //! - `dissemination`: piggybacked updates, gossip and push-pull.
+//! - `reconnecting`: how a cluster heals after a long partition.
 //! - `timing`: how timeouts depend on the size of the cluster.
 
 mod broadcasts;
@@ -14,6 +15,7 @@ mod dissemination;
 mod membership;
 mod messages;
 mod probing;
+mod reconnecting;
 mod records;
 mod shuffle;
 mod state;
@@ -66,8 +68,10 @@ crate::table! {
         lifeguard: bool = default(true),
         /// The time between two full state exchanges; `"0s"` for none. Longer above 32 nodes.
         push_pull_interval: Span = default(Span::from_secs(30)),
-        /// How long dead nodes still receive gossip and count as members.
+        /// How long dead nodes still receive gossip. Then they are forgotten.
         gossip_to_dead: Span = default(DEFAULT_GOSSIP_TO_DEAD),
+        /// How often a dead node is tried again, as Serf does; `"0s"` for never. Then a long partition does not heal.
+        reconnect_interval: Span = default(Span::ZERO),
         /// Whether a node also pings over TCP if the direct ack is late.
         tcp_fallback: bool = default(false),
         /// The first retransmission timeout of these pings.
@@ -191,6 +195,8 @@ impl Topology for Swim {
             incarnation: now.nanos(),
             health_score: 0,
             members,
+            has_joined: now == Time::ZERO,
+            connecting_to: None,
             broadcasts: BroadcastQueue::default(),
             gossip_scheduled: false,
             gossip_phase: now.since_start(),
@@ -222,6 +228,8 @@ impl Topology for Swim {
                 self.on_helper_timeout(state, context, origin, probe_number)
             }
             Timer::SuspicionTimeout(member) => self.on_suspicion_timeout(state, context, member),
+            Timer::Reconnect => self.reconnect(state, context),
+            Timer::RetryConnect(retransmissions) => self.connect(state, context, retransmissions),
             Timer::Gossip => self.gossip(state, context),
             Timer::PushPull => {
                 self.push_pull(state, context);
@@ -239,17 +247,16 @@ impl Topology for Swim {
         message: Message,
     ) {
         let Message { kind, subject, probe_number, .. } = message;
-        let payload_id = message.payload_id();
         match kind {
             MessageKind::PushPullRequest => {
                 // Answers with the state from before the merge, as memberlist does.
                 self.send_full_state(state, context, from, MessageKind::PushPullReply);
-                self.merge_full_state(state, context, payload_id);
+                self.merge_full_state(state, context, message);
                 return;
             }
-            MessageKind::PushPullReply => return self.merge_full_state(state, context, payload_id),
+            MessageKind::PushPullReply => return self.merge_full_state(state, context, message),
             // Updates come first: a member that learns from a ping that it is suspected refutes that in its ack.
-            _ => self.apply_updates(state, context, payload_id),
+            _ => self.apply_updates(state, context, message.payload_id()),
         }
         match kind {
             MessageKind::Ping => {
@@ -263,6 +270,8 @@ impl Topology for Swim {
             // Messages over TCP carry no updates.
             MessageKind::TcpPing => context.send(from, Message::new(MessageKind::TcpAck, from, probe_number)),
             MessageKind::Ack | MessageKind::TcpAck => self.probe_succeeded(state, context, probe_number),
+            MessageKind::Connect => context.send(from, Message::new(MessageKind::Accept, from, 0)),
+            MessageKind::Accept => self.on_accepted(state, context, from),
             MessageKind::Nack => state.probe.count_nack(probe_number),
             MessageKind::Gossip | MessageKind::PushPullRequest | MessageKind::PushPullReply => (),
         }

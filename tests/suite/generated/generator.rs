@@ -36,7 +36,8 @@ const DETECTORS: &[&str] = &[
     "kind = 'phi', threshold = <1|3|8>",
     "kind = 'chen', margin = <'700ms'|'2s'>",
     "kind = 'bertier', phi = <4|6>",
-    "kind = 'percentile', timeout = <'2s'|'4s'>",
+    // With its defaults it learns for 20 minutes, which makes every check slow.
+    "kind = 'percentile', timeout = <'2s'|'4s'><|, QUICK|, QUICK|, QUICK>",
 ];
 
 /// Settings of failure detection. They do not change the messages of most topologies.
@@ -103,6 +104,7 @@ const SETTINGS: &[&str] = &[
     "topology.lifeguard = false",
     "topology.push_pull_interval = <'0s'|'10s'>",
     "topology.gossip_to_dead = <'5s'|'1h'>",
+    "topology = { reconnect_interval = <'4s'|'30s'><|, gossip_to_dead = '3s'> }",
     "topology = { tcp_fallback = true<|, tcp_fallback_rto = '50ms'> }",
     "topology = { coordinators = 2<|, takeover_timeout = '2s', election_delay = '1s'> }",
     "topology = { globals = <2|3>, quorum = <1|2> }",
@@ -215,6 +217,7 @@ const WORDS: &[(&str, &[&str])] = &[
              |file = 'measured/pauses.csv', format = 'csv', column = 'pause_ms', unit = 'ms'> }",
         ],
     ),
+    ("QUICK", &["hold = '20s', window = '30s'"]),
     ("PHASE", &["<'random'|'aligned'|'300ms'>"]),
 ];
 
@@ -293,20 +296,38 @@ impl Generated {
         /// No other scenario has a seed from here on.
         const OTHER_SEEDS: u64 = 1 << 32;
         // The warm-up lets a detector learn. `percentile` changes its timeout only every five minutes.
-        let (warmup, duration) =
-            if self.text().contains("percentile") { ("25m", "1h") } else { ("150s", "20m") };
+        let detector = self.table.get("detector");
+        let has_default = |key| detector.is_some_and(|detector| detector.get(key).is_none());
+        let is_slow = self.text().contains("percentile") && (has_default("hold") || has_default("window"));
+        let (warmup, duration) = if is_slow { ("25m", "1h") } else { ("150s", "20m") };
         let keys =
             format!("seed = {}\nwarmup = '{warmup}'\nduration = '{duration}'", self.seed() + OTHER_SEEDS);
         self.changed(&[], &keys).expect("any scenario can be longer")
     }
 
-    /// The same scenario with only those of its own faults that never end.
-    pub(crate) fn without_recurring_faults(&self) -> Generated {
+    /// The same scenario without some of its own faults.
+    pub(crate) fn without_faults(&self, is_removed: fn(&Value) -> bool) -> Generated {
         let mut table = self.table.clone();
         if let Some(Value::Array(faults)) = table.get_mut("faults") {
-            faults.retain(|fault| ["mtbf", "every", "period"].iter().all(|key| fault.get(key).is_none()));
+            faults.retain(|fault| !is_removed(fault));
         }
         Generated::read(table).expect("it needs no faults")
+    }
+
+    /// The same scenario without packet loss. Its links and channels stay, because they have latencies, too.
+    pub(crate) fn without_loss(&self) -> Generated {
+        let mut table = self.table.clone();
+        let network = table.entry("network").or_insert(Table::new().into());
+        let remove_loss = |value: &mut Value| {
+            let keys = value.as_table_mut().expect("a table");
+            keys.remove("bursts");
+            keys.insert("loss".to_owned(), 0.into());
+        };
+        for name in ["links", "channels"] {
+            network.get_mut(name).and_then(Value::as_array_mut).into_iter().flatten().for_each(remove_loss);
+        }
+        remove_loss(network);
+        Generated::read(table).expect("it needs no loss")
     }
 
     /// The scenario with arguments of `--set`.

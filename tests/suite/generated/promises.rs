@@ -91,10 +91,10 @@ fn try_promises(generated: &Generated) -> Vec<Promise> {
 }
 
 impl Recommendation {
-    /// A scenario with the recommended settings and another seed, without some keys, and with further settings.
-    fn scenario(&self, generated: &Generated, removed: &[&str], added: &str) -> Option<Scenario> {
+    /// A scenario with the recommended settings and another seed, and with further settings.
+    fn scenario(&self, generated: &Generated, added: &str) -> Option<Scenario> {
         let settings = self.json["set"].as_array().expect("a list").iter().filter_map(Value::as_str);
-        Some(generated.for_plain_runs().changed(removed, added)?.with_settings(settings))
+        Some(generated.for_plain_runs().changed(&[], added)?.with_settings(settings))
     }
 
     /// The keys of a fault in the window after the warm-up, and of runs that last so much longer.
@@ -110,14 +110,17 @@ impl Recommendation {
         self.generated.scenario.faults.iter().any(|fault| fault.kind() == kind)
     }
 
-    /// The scenario keeps all its faults. Unless some are crashes, it gets one.
+    /// The scenario keeps its faults, except for hangs that may end before any timeout. Unless some are crashes, it gets a
+    /// failure that lasts.
     fn try_detection(&self) -> Option<(String, bool)> {
         let promised = self.json["detection"]["high"].as_f64()?;
         let has_leader = ["leader", "lease"].contains(&self.generated.scenario.topology.kind());
-        let crash = format!("kind = 'crash', nodes = '{}'", if has_leader { "leader" } else { "random:1" });
+        let kind = if self.has_fault("hang") { "hang" } else { "crash" };
+        let crash = format!("kind = '{kind}', nodes = '{}'", if has_leader { "leader" } else { "random:1" });
         let added =
             if self.has_fault("crash") { String::new() } else { self.with_fault(&crash, 3.0 * promised) };
-        let scenario = self.scenario(&self.generated, &[], &added).expect("any node can crash");
+        let without_hangs = self.generated.without_faults(|fault| fault["kind"].as_str() == Some("hang"));
+        let scenario = self.scenario(&without_hangs, &added).expect("any node can crash");
         let is_slow = scenario.warmup.seconds() > LONG_WARMUP;
         let runs = simulate(&scenario, if is_slow { CRASHES_AFTER_LONG_WARMUP } else { CRASHES });
         // A crash that recurs may be too rare for these runs.
@@ -147,17 +150,12 @@ impl Recommendation {
 
     /// The promise is for a single fault, without chance losses. `None` if the cluster has no such node.
     fn harmful_share(&self, fault: &str, length: f64) -> Option<f64> {
-        let removed = ["network.bursts", "network.links", "network.channels", "network.required_channels"];
+        let recurs =
+            |fault: &toml::Value| ["mtbf", "every", "period"].iter().any(|key| fault.get(key).is_some());
+        let alone = self.generated.without_faults(recurs).without_loss();
         let with_length = |seconds: f64| {
             let keys = self.with_fault(&format!("{fault}, for = '{seconds:.4}s'"), length + LONG_FAULT / 2.0);
-            Some(simulate(
-                &self.scenario(
-                    &self.generated.without_recurring_faults(),
-                    &removed,
-                    &format!("network.loss = 0\n{keys}"),
-                )?,
-                TRIALS,
-            ))
+            Some(simulate(&self.scenario(&alone, &keys)?, TRIALS))
         };
         let harmed =
             |runs: &[RunRecord]| runs.iter().filter(|run| run.outcome.false_positives > 0).count() as f64;
@@ -171,12 +169,10 @@ impl Recommendation {
         let rate = &self.json["false_positives"];
         let seconds = if rate["unit"] == "per hour" { 3600.0 } else { 30.0 * 86_400.0 };
         let promised = rate["high"].as_f64()?;
-        let counted = count_false_positives(
-            &self.scenario(&self.generated, &[], "").expect("nothing is changed"),
-            MESSAGES,
-        )
-        .per_s
-        .times(seconds);
+        let counted =
+            count_false_positives(&self.scenario(&self.generated, "").expect("nothing is changed"), MESSAGES)
+                .per_s
+                .times(seconds);
         let what = format!("at most {promised} false positives, but {counted:?}");
         assert!(counted.low <= FAR_TOO_LOW * promised, "{what}");
         Some((what, counted.low <= promised))

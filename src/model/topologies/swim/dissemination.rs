@@ -12,7 +12,7 @@ use crate::engine::rng::RandomPurpose;
 use crate::model::topologies::shared::heartbeat_schedule::Phase;
 
 impl Swim {
-    /// Sets the first gossip and push-pull timers.
+    /// Sets the first timers for gossip, push-pull and reconnecting.
     pub(super) fn start_gossip_timers(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
         let now = context.now();
         let mut phases = context.random(RandomPurpose::Phase, context.me());
@@ -24,6 +24,9 @@ impl Swim {
         state.gossip_phase = (now + self.gossip_interval.fraction(phase())).since_start();
         let first_push_pull = now + self.push_pull_interval.fraction(phase());
         self.schedule_push_pull(state, context, first_push_pull);
+        if self.reconnect_interval > Span::ZERO {
+            context.wake_at(now + self.reconnect_interval.fraction(phase()), Timer::Reconnect);
+        }
     }
 
     /// Sends a message with piggybacked updates, if there are any.
@@ -137,7 +140,8 @@ impl Swim {
             status: record.status(),
             incarnation: record.incarnation,
         });
-        let message = Message::new(kind, me, 0);
+        let mut message = Message::new(kind, me, 0);
+        message.has_joined = state.has_joined;
         if state.records.is_empty() && incarnation == 0 {
             return context.send(to, message);
         }

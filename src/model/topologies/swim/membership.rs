@@ -4,7 +4,7 @@
 //! the same incarnation, dead overrides suspect, and suspect overrides alive (Das, Gupta and Motivala 2002, section
 //! 4.2).
 
-use super::messages::{MemberStatus, Update};
+use super::messages::{MemberStatus, Message, Update};
 use super::state::{Belief, MemberRecord, MemberState, Suspicion};
 use super::timing::SuspicionTimeoutRange;
 use super::{Swim, Timer};
@@ -28,6 +28,7 @@ impl Swim {
                 MemberStatus::Alive => self.on_alive(state, context, update),
                 MemberStatus::Suspect => self.on_suspect(state, context, update, None),
                 MemberStatus::Dead => self.on_dead(state, context, update, SuspicionReason::ReportedByOther),
+                MemberStatus::Forgotten => unreachable!("only a full state has forgotten members"),
             }
         }
     }
@@ -38,28 +39,44 @@ impl Swim {
         &self,
         state: &mut MemberState,
         context: &mut impl Context<Self>,
-        payload_id: Option<PayloadId>,
+        message: Message,
     ) {
-        let Some(payload_id) = payload_id else { return };
-        for position in 0..context.payload(payload_id).len() {
-            let update = context.payload(payload_id)[position];
+        let mut updates = message.payload_id().map_or_else(Vec::new, |id| context.payload(id).to_vec());
+        for &update in &updates {
             match update.status {
                 MemberStatus::Alive => self.on_alive(state, context, update),
-                MemberStatus::Suspect | MemberStatus::Dead => {
+                // After a restart, it takes all members for alive. A real one would never hear of this one.
+                MemberStatus::Forgotten if state.has_joined => (),
+                MemberStatus::Suspect | MemberStatus::Dead | MemberStatus::Forgotten => {
                     let suspect =
                         Update { reported_by: context.me(), status: MemberStatus::Suspect, ..update };
                     self.on_suspect(state, context, suspect, None);
                 }
             }
         }
-    }
-
-    /// A member is alive with a new incarnation.
-    fn on_alive(&self, state: &mut MemberState, context: &mut impl Context<Self>, update: Update) {
-        let Update { member, incarnation, .. } = update;
-        if member == context.me() || incarnation <= state.incarnation_of(member) {
+        if !message.has_joined {
             return;
         }
+        state.has_joined = true;
+        // The members without an update are alive. That is news only about those that were forgotten.
+        updates.sort_by_key(|update| update.member);
+        for member in state.members_with(|record| record.status() == MemberStatus::Forgotten) {
+            if updates.binary_search_by_key(&member, |update| update.member).is_err() {
+                let alive =
+                    Update { member, reported_by: member, status: MemberStatus::Alive, incarnation: 0 };
+                self.on_alive(state, context, alive);
+            }
+        }
+    }
+
+    /// A member is alive with a new incarnation. If it was forgotten, every incarnation is new.
+    fn on_alive(&self, state: &mut MemberState, context: &mut impl Context<Self>, update: Update) {
+        let Update { member, incarnation, .. } = update;
+        let is_forgotten = state.status(member) == MemberStatus::Forgotten;
+        if member == context.me() || incarnation <= state.incarnation_of(member) && !is_forgotten {
+            return;
+        }
+        state.members += u32::from(is_forgotten);
         let before = state.status(member);
         state.records.insert(member, MemberRecord { incarnation, belief: Belief::Alive });
         self.broadcast(state, context, update);
@@ -84,7 +101,7 @@ impl Swim {
             return;
         }
         match state.status(member) {
-            MemberStatus::Dead => (),
+            MemberStatus::Dead | MemberStatus::Forgotten => (),
             MemberStatus::Suspect => self.confirm_suspicion(state, context, update, silent_since),
             MemberStatus::Alive if self.suspicion_mult == 0 => {
                 let reason = silent_since.map_or(SuspicionReason::ReportedByOther, SuspicionReason::Silence);
@@ -192,7 +209,7 @@ impl Swim {
         if member == context.me() {
             return self.refute(state, context, incarnation);
         }
-        if incarnation < state.incarnation_of(member) || state.status(member) == MemberStatus::Dead {
+        if incarnation < state.incarnation_of(member) || state.is_gone(member) {
             return;
         }
         state

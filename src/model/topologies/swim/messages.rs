@@ -11,6 +11,8 @@ use crate::model::topologies::DueTime;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Message {
     pub(super) kind: MessageKind,
+    /// In a push-pull: whether the sender knows all members. Only then are those without an update alive.
+    pub(super) has_joined: bool,
     /// How many updates the payload contains. Without updates there is no payload.
     updates: u16,
     /// The member that the message is about, if it is neither sender nor receiver.
@@ -41,6 +43,10 @@ pub(super) enum MessageKind {
     PushPullRequest,
     /// The full state of the sender, as an answer.
     PushPullReply,
+    /// Opens a TCP connection to a member that is considered dead.
+    Connect,
+    /// The connection is open, and a push-pull can follow.
+    Accept,
     /// A direct probe over TCP.
     TcpPing,
     /// The answer to a probe over TCP.
@@ -64,6 +70,8 @@ pub(super) enum MemberStatus {
     Alive,
     Suspect,
     Dead,
+    /// Dead for so long that it was removed. A real push-pull leaves it out, but here that would mean alive.
+    Forgotten,
 }
 
 /// What a member sets timers for.
@@ -86,11 +94,15 @@ pub(crate) enum Timer {
     Gossip,
     /// The full state is exchanged with a random member.
     PushPull,
+    /// A connection to a random dead member may be opened.
+    Reconnect,
+    /// That connection may still not be open, after this many retransmissions.
+    RetryConnect(u8),
 }
 
 impl Message {
     pub(super) fn new(kind: MessageKind, subject: NodeId, probe_number: u32) -> Message {
-        Message { kind, updates: 0, subject, probe_number, payload_id: PayloadId(0) }
+        Message { kind, has_joined: true, updates: 0, subject, probe_number, payload_id: PayloadId(0) }
     }
 
     /// Attaches a payload with at least one update.
@@ -126,7 +138,10 @@ impl MessageKind {
             MessageKind::PingReq => 2,
             MessageKind::Nack => 3,
             MessageKind::Gossip => 4,
-            MessageKind::PushPullRequest | MessageKind::PushPullReply => 5,
+            MessageKind::PushPullRequest
+            | MessageKind::PushPullReply
+            | MessageKind::Connect
+            | MessageKind::Accept => 5,
             MessageKind::TcpPing => 6,
             MessageKind::TcpAck => 7,
         }
@@ -147,7 +162,11 @@ impl fmt::Debug for Message {
             MessageKind::IndirectPing | MessageKind::IndirectAck | MessageKind::PingReq => {
                 write!(f, "{kind:?} n{} {probe_number}", subject.0)
             }
-            MessageKind::Gossip | MessageKind::PushPullRequest | MessageKind::PushPullReply => {
+            MessageKind::Gossip
+            | MessageKind::PushPullRequest
+            | MessageKind::PushPullReply
+            | MessageKind::Connect
+            | MessageKind::Accept => {
                 write!(f, "{kind:?}")
             }
         }

@@ -77,9 +77,6 @@ impl Swim {
         if !state.probe.is_running(probe_number) {
             return;
         }
-        if context.now() >= state.probe.deadline {
-            return self.probe_failed(state, context); // No time is left for indirect probes.
-        }
         let (target, deadline) = (state.probe.target, state.probe.deadline);
         let can_help =
             |state: &MemberState, member| member != target && state.status(member) == MemberStatus::Alive;
@@ -89,6 +86,10 @@ impl Swim {
             self.send(state, context, *helper, Message::new(MessageKind::PingReq, target, probe_number));
         }
         state.probe.helpers = helpers.members().len() as u16;
+        if context.now() >= deadline {
+            // memberlist asks its helpers even so. Their missing nacks tell a node that was paused that it is the problem.
+            return self.probe_failed(state, context);
+        }
         context.wake_at(deadline, Timer::ProbeFailed(probe_number));
         if let Some(rto) = self.tcp_fallback_rto {
             self.ping_over_tcp(state, context, probe_number, rto);
@@ -202,15 +203,14 @@ impl Swim {
         if others == 0 {
             return None;
         }
-        let is_not_dead = |state: &MemberState, member| state.status(member) != MemberStatus::Dead;
         if self.order == ProbeOrder::Random {
             state.cursor.position += 1;
             if state.cursor.position >= others {
                 state.cursor.position = 0;
-                state.recount_members(members, self.gossip_to_dead, context.now());
+                state.forget_long_dead(members, self.gossip_to_dead, context.now());
             }
             let stream = context.random_at_this_time(RandomPurpose::PeerChoice, me);
-            return candidates(me, members, stream).find(|member| is_not_dead(state, *member));
+            return candidates(me, members, stream).find(|member| !state.is_gone(*member));
         }
         for _ in 0..others {
             if state.cursor.position == others {
@@ -218,11 +218,11 @@ impl Swim {
                     order_key: context.random_at_this_time(RandomPurpose::PeerChoice, me).bits(),
                     position: 0,
                 };
-                state.recount_members(members, self.gossip_to_dead, context.now());
+                state.forget_long_dead(members, self.gossip_to_dead, context.now());
             }
             let target = other_member(me, self.shuffle.item(state.cursor.order_key, state.cursor.position));
             state.cursor.position += 1;
-            if is_not_dead(state, target) {
+            if !state.is_gone(target) {
                 return Some(target);
             }
         }

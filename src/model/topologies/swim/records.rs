@@ -31,7 +31,7 @@ impl Summary {
     const CONFIRMED: u8 = 2;
     const DEAD: u8 = 3;
     const STAGES: u8 = 4;
-    /// The record does not fit into a byte.
+    /// The incarnation is too high for a byte, or the member is forgotten.
     const UNKNOWN: Summary = Summary(u8::MAX);
 
     #[inline]
@@ -50,6 +50,7 @@ impl Summary {
             Belief::Suspect(suspicion) if suspicion.is_confirmed() => Summary::CONFIRMED,
             Belief::Suspect(_) => Summary::SUSPECT,
             Belief::Dead { .. } => Summary::DEAD,
+            Belief::Forgotten => return Summary::UNKNOWN,
         };
         Summary::new(record.incarnation, stage)
     }

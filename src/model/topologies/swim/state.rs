@@ -19,8 +19,12 @@ pub(crate) struct MemberState {
     pub(super) incarnation: u64,
     /// Lifeguard's local health multiplier: 0 is healthy. Each point makes a probe one interval longer.
     pub(super) health_score: u8,
-    /// The number of members, without those that have been dead for a long time.
+    /// The number of members, without the forgotten ones.
     pub(super) members: u32,
+    /// False from a restart until a push-pull has told it which members there are.
+    pub(super) has_joined: bool,
+    /// The dead member to which it is opening a connection.
+    pub(super) connecting_to: Option<NodeId>,
     pub(super) broadcasts: BroadcastQueue,
     /// Whether a gossip timer is set.
     pub(super) gossip_scheduled: bool,
@@ -69,6 +73,7 @@ pub(super) enum Belief {
     Alive,
     Suspect(Box<Suspicion>),
     Dead { since: Time },
+    Forgotten,
 }
 
 /// A member that is suspected, and by whom.
@@ -103,10 +108,24 @@ impl MemberState {
         self.records.get(member).map_or(0, |record| record.incarnation)
     }
 
-    /// Counts the members again, without those that have been dead for longer than `gossip_to_dead`.
-    pub(super) fn recount_members(&mut self, all: u32, gossip_to_dead: Span, now: Time) {
-        let long_dead = self.records.iter().filter(|(_, record)| record.is_long_dead(gossip_to_dead, now));
-        self.members = all - long_dead.count() as u32;
+    /// Whether a member is dead or forgotten.
+    #[inline]
+    pub(super) fn is_gone(&self, member: NodeId) -> bool {
+        matches!(self.status(member), MemberStatus::Dead | MemberStatus::Forgotten)
+    }
+
+    /// The members whose record fulfils a condition.
+    pub(super) fn members_with(&self, condition: impl Fn(&MemberRecord) -> bool) -> Vec<NodeId> {
+        self.records.iter().filter(|(_, record)| condition(record)).map(|(member, _)| member).collect()
+    }
+
+    /// Forgets the members that have been dead for longer than `gossip_to_dead`, with their incarnations.
+    pub(super) fn forget_long_dead(&mut self, all: u32, gossip_to_dead: Span, now: Time) {
+        let long_dead = self.members_with(|record| record.is_long_dead(gossip_to_dead, now));
+        self.members = all - long_dead.len() as u32;
+        for member in long_dead {
+            self.records.insert(member, MemberRecord { incarnation: 0, belief: Belief::Forgotten });
+        }
     }
 }
 
@@ -117,12 +136,17 @@ impl MemberRecord {
             Belief::Alive => MemberStatus::Alive,
             Belief::Suspect(_) => MemberStatus::Suspect,
             Belief::Dead { .. } => MemberStatus::Dead,
+            Belief::Forgotten => MemberStatus::Forgotten,
         }
     }
 
     /// Whether the member has been dead for longer than `gossip_to_dead`.
     pub(super) fn is_long_dead(&self, gossip_to_dead: Span, now: Time) -> bool {
-        matches!(self.belief, Belief::Dead { since } if now - since > gossip_to_dead)
+        match self.belief {
+            Belief::Alive | Belief::Suspect(_) => false,
+            Belief::Dead { since } => now - since > gossip_to_dead,
+            Belief::Forgotten => true,
+        }
     }
 }
 

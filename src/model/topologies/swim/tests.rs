@@ -24,6 +24,7 @@ fn config(members: u32) -> Swim {
         lifeguard: true,
         push_pull_interval: Span::ZERO,
         gossip_to_dead: Span::from_secs(30),
+        reconnect_interval: Span::ZERO,
         tcp_fallback: false,
         tcp_fallback_rto: None,
         members,
@@ -493,6 +494,48 @@ fn push_pull_exchanges_the_full_state_and_turns_deaths_into_suspicions() {
     assert_eq!((node.state.incarnation_of(N1), node.state.incarnation), (8, 1));
     let large = Message::new(MessageKind::PushPullRequest, N0, 0);
     assert_eq!(node.config.extra_bytes(&large), 4 * 12, "an entry for every member");
+}
+
+/// n0 of three, which has forgotten n2.
+fn having_forgotten(config: Swim) -> TestNode {
+    let mut node = TestNode::of(config);
+    node.receive_updates(0, N1, &[update(N2, MemberStatus::Dead, 5, N1)]);
+    node.state.forget_long_dead(3, node.config.gossip_to_dead, time(31_000));
+    node
+}
+
+#[test]
+fn a_forgotten_member_returns_if_a_full_state_has_it_alive() {
+    let sender = update(N1, MemberStatus::Alive, 0, N1);
+    for (case, about_it, has_joined, returns) in [
+        ("it has no record", None, true, true),
+        ("its incarnation is lower than before", Some(MemberStatus::Alive), true, true),
+        ("it is dead there", Some(MemberStatus::Dead), true, false),
+        ("it is forgotten there", Some(MemberStatus::Forgotten), true, false),
+        ("the sender has just restarted", None, false, false),
+    ] {
+        let mut node = having_forgotten(paper(3));
+        let mut updates = vec![sender];
+        updates.extend(about_it.map(|status| update(N2, status, 1, N1)));
+        let payload_id = node.recorder.payload_id(&updates);
+        let mut reply = Message::new(MessageKind::PushPullReply, N1, 0).with_updates(payload_id, updates.len());
+        reply.has_joined = has_joined;
+        let expected = if returns { ("trust n2", 3) } else { ("", 2) };
+        assert_eq!((&*node.receive(40_000, N1, reply), node.state.members), expected, "{case}");
+    }
+}
+
+#[test]
+fn a_member_tries_to_reconnect_for_ten_seconds_and_then_waits_for_an_interval() {
+    let mut node = having_forgotten(Swim { reconnect_interval: Span::from_secs(30), ..paper(3) });
+    node.state.connecting_to = Some(N2);
+    assert_eq!(node.timer(45_000, Timer::RetryConnect(5)), "to n2: Connect\nwake at 47s for RetryConnect(6)");
+    assert_eq!(node.timer(47_000, Timer::RetryConnect(6)), "to n2: Connect\nwake at 50s for RetryConnect(7)");
+    assert_eq!(node.timer(50_000, Timer::RetryConnect(7)), "wake at 1m 20s for Reconnect");
+    let accept = Message::new(MessageKind::Accept, N0, 0);
+    assert_eq!(node.receive(51_000, N2, accept), "", "it is too late");
+    node.state.connecting_to = Some(N2);
+    assert!(node.receive(52_000, N2, accept).starts_with("to n2: PushPullRequest"));
 }
 
 #[test]
