@@ -1,5 +1,7 @@
 //! The texts `notice` and `try` of the built-in scenarios are true.
 
+use hbsim::internals::{Document, NodeId, RunControl, Scenario, built_in, run_alone};
+
 use crate::csv_table::CsvTable;
 use crate::program::hbsim_ok;
 
@@ -160,4 +162,18 @@ fn each_longer_timeout_of_the_game_is_slower_and_less_often_wrong() {
             ["false_positives", "detection_s_mean"].map(|column| table.first().number(column).expect(column));
         assert_eq!((count, (mean * 10.0).round() / 10.0), (false_positives, detection), "{timeout}");
     }
+}
+
+#[test]
+fn lifeguard_keeps_starved_nodes_from_evicting_healthy_ones() {
+    let [with, without] = [true, false].map(|lifeguard| {
+        let preset = built_in::find("swim-lifeguard").expect("it is built in");
+        let mut document = Document::parse(preset.path, preset.text).expect("it is TOML");
+        document.set(&format!("topology.lifeguard={lifeguard}")).expect("it is a key");
+        let scenario = Scenario::read(&document, preset.input_files()).expect("it is valid");
+        let runs = (0..10).filter_map(|run| run_alone(&scenario, run, &RunControl::default()));
+        let opinions = runs.flat_map(|run| run.outcome.wrong_opinions);
+        opinions.filter(|opinion| opinion.pair.subject > NodeId(3)).count()
+    });
+    assert!(without > 10 * with.max(1), "{with} and {without}");
 }

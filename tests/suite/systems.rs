@@ -102,8 +102,8 @@ const COORDINATION: &[Row] = &[
     ("patroni", &[], 100, Cluster, Bounds(20.0, 25.25, 30.5)),
     ("etcd-raft", &[], 120, First, Model(0.8, 1.05, 1.8)),
     ("etcd-raft", &["cluster.nodes=3"], 120, First, Model(0.8, 1.18, 1.88)),
-    ("raft-paper", &[], 40, First, Bounds(0.1, 0.155, 0.3)),
-    ("raft-paper", &["cluster.nodes=3"], 40, First, Bounds(0.1, 0.175, 0.3)),
+    ("raft-paper", &[], 40, First, Bounds(0.075, 0.1425, 0.3)),
+    ("raft-paper", &["cluster.nodes=3"], 40, First, Bounds(0.075, 0.1625, 0.3)),
     ("kafka-broker-kraft", &[], 40, Cluster, Bounds(7.0, 8.5625, 10.125)),
     ("kafka-broker-kraft-3", &[], 40, Cluster, Bounds(7.0, 8.0, 9.0)),
     ("kafka-broker-zk", &[], 40, Cluster, Bounds(12.0, 16.0, 20.0)),
@@ -340,5 +340,24 @@ fn every_preset_is_compared() {
         let path = file.expect("the folder can be read").path();
         let name = path.file_stem().expect("a name").to_string_lossy().into_owned();
         assert!(compared.iter().any(|row| row.0 == name), "add {name} to tests/suite/systems.rs");
+    }
+}
+
+/// No product needs an operator after a partition. Half an hour is longer than any of their timeouts.
+#[test]
+fn every_preset_recovers_from_a_long_partition() {
+    for preset in built_in::all_scenarios().filter(|preset| preset.path.starts_with("systems/")) {
+        for isolated in ["n0", "n0..n1"] {
+            let mut document = Document::parse(preset.path, preset.text).expect("it is TOML");
+            let partition = format!("faults=[{{kind='partition',isolate='{isolated}',at='1m',for='30m'}}]");
+            for change in ["cluster.nodes=5", "warmup=40m", "duration=41m", &partition] {
+                document.set(change).expect(change);
+            }
+            let scenario = Scenario::read(&document, preset.input_files()).expect(preset.path);
+            let run = run_alone(&scenario, 0, &RunControl::default()).expect("nothing stops it");
+            let leaderless = run.outcome.leadership.map_or(0, |leadership| leadership.leaderless_nanos);
+            let harm = (run.outcome.false_downtime_nanos, run.outcome.wrong_opinion_nanos, leaderless);
+            assert_eq!(harm, (0, 0, 0), "{} without {isolated}", preset.path);
+        }
     }
 }
