@@ -19,6 +19,7 @@ mod known_answers;
 mod layers;
 mod library;
 mod metrics;
+mod papers;
 mod program;
 mod real_servers;
 mod recommendations;

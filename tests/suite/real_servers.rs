@@ -2,6 +2,7 @@
 
 mod agreement;
 mod clients;
+mod groups;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -101,6 +102,7 @@ impl Experiment<'_> {
         let Sample { fault, length_s, .. } = &self.samples[0];
         let (nodes, kind) = match fault.split_once('-') {
             Some(("observer", kind)) => (self.preset.observer.as_str(), kind),
+            Some(("half", kind)) => (groups::HALF, kind),
             Some((all, kind)) => (all, kind),
             None => (if self.has_leader() { "leader" } else { "n0" }, fault.as_str()),
         };
@@ -110,7 +112,7 @@ impl Experiment<'_> {
             }
             "kill" => format!("kind='crash', nodes='{nodes}', connections='refused'"),
             "outage" if *length_s == 0.0 => format!("kind='crash', nodes='{nodes}'"),
-            "outage" => format!("kind='partition', isolate='{nodes}', for='{length_s}s'"),
+            "outage" | "split" => format!("kind='partition', isolate='{nodes}', for='{length_s}s'"),
             "pause" => format!("kind='pause', nodes='{nodes}', for='{length_s}s'"),
             loss => format!(
                 "kind='degrade', nodes='{nodes}', loss=0.{}, for='{length_s}s'",
@@ -122,21 +124,26 @@ impl Experiment<'_> {
     /// The scenario of its trials, with further changes.
     fn scenario(&self, changes: &[String]) -> Scenario {
         let (Preset { nodes, warmup_s, aftermath_s, settings, .. }, sample) = (self.preset, &self.samples[0]);
-        let (earliest, latest) = (warmup_s + 1.0, warmup_s + 8.0);
+        let (earliest, latest) = match self.is_split() {
+            true => (self.start_of_split(), self.start_of_split()),
+            false => (warmup_s + 1.0, warmup_s + 8.0),
+        };
         let observed = match sample.dead_s {
             Some(detection) if sample.length_s == 0.0 => 2.0 * detection.ceil() + 3.0 * aftermath_s,
             _ if sample.fault.starts_with("observer") || sample.failover_s.is_some() => {
                 sample.length_s + 35.0
             }
+            _ if self.is_split() => sample.length_s + groups::LONGEST_HEALING_S,
             _ => sample.length_s + aftermath_s,
         };
-        let experiment = [
-            format!("cluster.nodes={nodes}"),
-            format!("warmup={warmup_s}s"),
-            format!("duration={}s", (latest + observed).ceil()),
-            format!("faults=[{{ {}, at={{ between=['{earliest}s', '{latest}s'] }} }}]", self.fault()),
-        ];
-        scenario(self.name, &[&experiment, &settings[&sample.setting].set[..], changes].concat())
+        let cluster = [format!("cluster.nodes={nodes}"), format!("warmup={warmup_s}s")];
+        let experiment = self.repeated_pauses(latest).unwrap_or_else(|| {
+            [
+                format!("duration={}s", (latest + observed).ceil()),
+                format!("faults=[{{ {}, at={{ between=['{earliest}s', '{latest}s'] }} }}]", self.fault()),
+            ]
+        });
+        scenario(self.name, &[&cluster, &experiment, &settings[&sample.setting].set[..], changes].concat())
     }
 
     fn simulate(&self) -> Vec<RunRecord> {
@@ -193,6 +200,8 @@ impl Experiment<'_> {
             (share(&|run| run.leadership().elections > 0) - is_leader).max(0.0) / (1.0 - is_leader)
         } else if nodes == 1 {
             share(&|run| run.outcome.false_positives > 0)
+        } else if fault.starts_with("quarter") {
+            (groups::QUARTER..nodes).map(of_node).sum::<f64>() / f64::from(nodes - groups::QUARTER)
         } else if fault.starts_with("all") {
             (0..nodes).map(of_node).sum::<f64>() / f64::from(nodes)
         } else {
@@ -233,9 +242,11 @@ fn presets_agree_with_the_samples_except_for_the_documented_differences() {
     for (name, preset) in &presets() {
         for (title, experiment) in experiments(name, preset, samples_of(name)) {
             let (runs, trials) = (experiment.simulate(), experiment.samples.len());
-            let is_crash = experiment.samples[0].length_s == 0.0;
-            let comparisons =
-                if is_crash { experiment.detection_times(&runs) } else { experiment.false_positives(&runs) };
+            let comparisons = match experiment.samples[0].length_s {
+                0.0 => experiment.detection_times(&runs),
+                _ if experiment.is_split() => vec![("mean time to heal", experiment.healing(&runs))],
+                _ => experiment.false_positives(&runs),
+            };
             for (metric, Comparison { real, simulated, agrees }) in comparisons {
                 table += &format!("{title},{metric},{trials},{real:.3},{simulated:.3},{agrees}\n");
                 differences.extend((!agrees).then(|| format!("{title}: {metric}")));

@@ -64,6 +64,9 @@ def create_network() -> None:
         firewall(f"add set bridge lab {kind} {{ type ipv4_addr; }}")
         firewall(f"add rule bridge lab faults ip saddr @{kind} {drop}")
         firewall(f"add rule bridge lab faults ip saddr != @{kind} ip daddr @{kind} {drop}")
+    firewall("add set bridge lab split { type ipv4_addr; }")
+    firewall("add rule bridge lab faults ip saddr @split ip daddr != @split drop")
+    firewall("add rule bridge lab faults ip saddr != @split ip daddr @split drop")
 
 
 class Host:

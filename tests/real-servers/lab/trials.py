@@ -7,15 +7,21 @@ import itertools
 import logging
 import random
 import re
+import signal
 import tomllib
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 from time import monotonic as now
+from time import sleep
 
 from lab.hosts import Host
 
 COLUMNS = ["version", "setting", "fault", "length_s", "dead_s", "first_s", "all_s", "other_s", "stall_s"]
+# Faults of several pauses in a row, and the seconds between two of them.
+GAPS = {"pauses1": 0.001, "pauses20": 0.02, "pauses200": 0.2, "turns20": 0.02}
+EXACT_GAP = 0.02
+PAUSES_IN_A_ROW = 4
 log = logging.getLogger(__name__)
 
 
@@ -64,7 +70,7 @@ class Fault:
 
     @property
     def target(self) -> str:
-        """`node`, `observer` or `all`."""
+        """`node`, `observer`, `quarter`, `half` or `all`."""
         return self.name.rpartition("-")[0] or "node"
 
     @property
@@ -78,6 +84,27 @@ class Trial:
 
     hosts: list[Host]
     samples: list[dict[str, Verdicts]]
+    others: list[Host] = field(default_factory=list)
+    is_over: Callable[[], bool] = lambda: True
+
+    async def pause_repeatedly(self, fault: Fault) -> None:
+        """The hosts are paused already. In `turns20` the others wait while they run, so each reply comes in a pause."""
+        waiting = self.others if fault.kind == "turns20" else []
+        for _ in range(PAUSES_IN_A_ROW - 1):
+            await asyncio.sleep(fault.length)
+            swap(waiting, self.hosts)
+            # Other tasks would lengthen a short gap. But a long one must not stall the script.
+            sleep(min(GAPS[fault.kind], EXACT_GAP))
+            if GAPS[fault.kind] > EXACT_GAP:
+                await asyncio.sleep(GAPS[fault.kind] - EXACT_GAP)
+            swap(self.hosts, waiting)
+        await asyncio.sleep(fault.length)
+
+
+def swap(running: list[Host], paused: list[Host]) -> None:
+    for hosts, number in ((running, signal.SIGSTOP), (paused, signal.SIGCONT)):
+        for host in hosts:
+            host.send(number)
 
 
 class Recorder:
@@ -139,14 +166,17 @@ class Experiment:
     async def run(self, trial: Trial, fault: Fault, aftermath: float) -> None:
         with contextlib.ExitStack() as faults:
             for host in trial.hosts:
-                faults.enter_context(host.fault(fault.kind))
+                faults.enter_context(host.fault("pause" if fault.kind in GAPS else fault.kind))
             start = now()
-            if fault.length:
+            if fault.kind in GAPS:
+                await trial.pause_repeatedly(fault)
+            elif fault.length:
                 await asyncio.sleep(fault.length)
             else:
                 awaited = [sample.get("all_s", sample["dead_s"]) for sample in trial.samples]
                 await until(lambda: all(verdicts.first_after(start) is not None for verdicts in awaited))
         await asyncio.sleep(aftermath if fault.length else 0)
+        await until(trial.is_over)
         for sample in trial.samples:
             times = {column: verdicts.first_after(start) for column, verdicts in sample.items()}
             row = {"setting": self.setting, "fault": fault.name, "length_s": f"{fault.length:g}", **times}
@@ -159,7 +189,7 @@ def experiments_of(preset: str, only: re.Pattern[str], recorder: Recorder) -> It
     for name, setting in presets[preset]["settings"].items():
         faults = [Fault.parse(text) for text in setting["faults"] if only.search(f"{preset} {name} {text}")]
         for affects_one_node in (True, False):
-            if chosen := [fault for fault in faults if (fault.target == "node") == affects_one_node]:
+            if chosen := [fault for fault in faults if (fault.target not in ("observer", "all")) == affects_one_node]:
                 copies = setting.get("copies", 1) if affects_one_node else 1
                 lines = setting.get("lines", [])
                 yield Experiment(preset, name, lines, itertools.cycle(chosen), copies, affects_one_node, recorder)

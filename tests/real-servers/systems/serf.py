@@ -6,24 +6,34 @@ from functools import partial
 
 from lab.hosts import Host
 from lab.packages import Packages
-from lab.trials import Experiment, Fault, Trial, Verdicts, until, wait_between
+from lab.trials import GAPS, Experiment, Fault, Trial, Verdicts, until, wait_between
 
 PACKAGES = Packages("Serf", "dpkg-query --show serf", debian="serf")
+GROUP_SIZES = {"node": 1, "quarter": 4, "half": 8}
+RECONNECT_S = 30
 
 
 class Cluster:
     def __init__(self) -> None:
         self.hosts = [Host() for _ in range(16)]
         self.dead = {host.name: Verdicts() for host in self.hosts}
+        self.suspected = {host.name: Verdicts() for host in self.hosts}
         self.victim = self.hosts[0]
-        self.all_know, self.other_dead = Verdicts(), Verdicts()
+        self.all_know, self.other_dead, self.healed = Verdicts(), Verdicts(), Verdicts()
         self.is_crash = False
 
+    def is_whole(self) -> bool:
+        return not any(verdicts.held_by for verdicts in self.dead.values())
+
     def on_line(self, observer: Host, line: str) -> None:
+        if suspicion := re.search(r"Suspect (h\d+) has failed", line):
+            self.suspected[suspicion[1]].note()
         if not (event := re.search(r"EventMember(Join|Failed): (h\d+)", line)):
             return
         has_failed, verdicts = event[1] == "Failed", self.dead[event[2]]
         verdicts.note(has_failed, observer)
+        if self.is_whole():
+            self.healed.note()
         if event[2] != self.victim.name:
             self.other_dead.note(has_failed)
         elif has_failed and self.is_crash and len(verdicts.held_by) == len(self.hosts) - 1:
@@ -41,15 +51,27 @@ class Cluster:
         for host in self.hosts:
             if not host.is_running():
                 self.start(host)
-                await wait_between(0, 1)
-        await until(lambda: not any(verdicts.held_by for verdicts in self.dead.values()))
+                # Agents that start together would also reconnect together.
+                await wait_between(0, 2 * RECONNECT_S / len(self.hosts))
+        await until(self.is_whole)
         await wait_between(8, 12)  # Gossip and the health scores of Lifeguard calm down.
         self.victim, self.is_crash = random.choice(self.hosts), not fault.length
         if fault.target == "all":
             await wait_between(30, 31)
             return Trial(self.hosts, [{"dead_s": verdicts} for verdicts in self.dead.values()])
+        if fault.kind == "split" or fault.kind in GAPS:
+            return await self.prepare_group(fault)
         more = {"all_s": self.all_know} if self.is_crash else {"other_s": self.other_dead}
         return Trial([self.victim], [{"dead_s": self.dead[self.victim.name], **more}])
+
+    async def prepare_group(self, fault: Fault) -> Trial:
+        await wait_between(0, RECONNECT_S)
+        group = random.sample(self.hosts, GROUP_SIZES[fault.target])
+        others = [host for host in self.hosts if host not in group]
+        if fault.kind == "split":
+            return Trial(group, [{"all_s": self.healed}], is_over=self.is_whole)
+        samples = [{"dead_s": self.dead[host.name], "first_s": self.suspected[host.name]} for host in others]
+        return Trial(group, samples, others)
 
 
 async def measure(experiment: Experiment) -> None:
