@@ -334,7 +334,12 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let state = &mut self.state;
         state.action_delayed(node_index);
         let expires_later = match missed {
-            MissedTimers::One => state.faults.paused(scope).delay_first_timer(node_index, position),
+            MissedTimers::One => {
+                // Both pauses must know of it, because either can end last.
+                let are_first = [PauseScope::Process, PauseScope::Io]
+                    .map(|scope| state.faults.paused(scope).delay_first_timer(node_index, position));
+                are_first == [true; 2]
+            }
             MissedTimers::None => false,
             MissedTimers::All => true,
         };
@@ -452,7 +457,10 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         fault_id: u64,
         scope: PauseScope,
     ) -> Option<PausedNode<EventOf<T>>> {
-        let paused_node = self.faults.paused(scope).resume(node_index, fault_id)?;
+        let mut paused_node = self.faults.paused(scope).resume(node_index, fault_id)?;
+        if scope == PauseScope::Io {
+            self.faults.paused_processes.take_over(node_index, &mut paused_node);
+        }
         self.node_states[node_index.as_usize()].set(scope.into(), false);
         self.update_shortcuts();
         if scope == PauseScope::Process {

@@ -72,6 +72,15 @@ impl<E> PausedNodes<E> {
         if resumes { self.by_node.remove(&node_index) } else { None }
     }
 
+    /// Another pause of a node has ended during this one. What waited for it is older, and now waits here.
+    pub(super) fn take_over(&mut self, node_index: NodeIndex, earlier: &mut PausedNode<E>) {
+        if let Some(paused_node) = self.by_node.get_mut(&node_index) {
+            paused_node.delayed_events.splice(..0, earlier.delayed_events.drain(..));
+            paused_node.message_count += earlier.message_count;
+            paused_node.delayed_timers.append(&mut earlier.delayed_timers);
+        }
+    }
+
     /// The process crashes. Returns the events that waited.
     pub(super) fn clear(&mut self, node_index: NodeIndex) -> Vec<E> {
         self.by_node.remove(&node_index).map_or(Vec::new(), |paused_node| {
@@ -99,9 +108,9 @@ impl<E> PausedNodes<E> {
         None
     }
 
-    /// Returns true when the timer expires for the first time during this pause.
+    /// Returns false if the timer has expired before during a pause of this node.
     pub(super) fn delay_first_timer(&mut self, node_index: NodeIndex, timer: TimerPosition) -> bool {
-        self.by_node.get_mut(&node_index).is_some_and(|paused_node| paused_node.delayed_timers.insert(timer))
+        self.by_node.get_mut(&node_index).is_none_or(|paused_node| paused_node.delayed_timers.insert(timer))
     }
 }
 

@@ -49,20 +49,26 @@ fn events_that_a_pause_delays_are_handled_in_order_when_the_process_resumes() {
 }
 
 #[test]
-fn a_blocked_process_handles_its_timers_first_and_its_messages_when_it_can_read_again() {
-    let blocked = PauseEffect { scope: PauseScope::Io, receive_buffer: u32::MAX, on_resume: None };
-    for (case, also_paused_until, expected) in [("blocked", None, "6s"), ("paused for longer", Some(7), "7s")]
-    {
-        let mut fault_events = vec![(at(2), begin(1, M0, FaultEffect::Pause(blocked))), (at(6), end(1))];
-        if let Some(until) = also_paused_until {
-            fault_events.insert(1, (at(4), begin(2, M0, pause())));
-            fault_events.push((at(until), end(2)));
-        }
-        let (lines, result) = run(&fault_events, 7);
-        let lines = of_node(&lines, "m0", 2);
-        let first_message = lines.iter().position(|line| line.contains("receives")).expect(case);
-        assert!(first_message > 0 && lines[first_message].starts_with(expected), "{case}: {lines:?}");
-        assert_eq!(result.traffic.delivered, [3, 3], "{case}");
+fn a_block_and_a_pause_that_overlap_delay_the_same_events_as_one_pause() {
+    let block = || {
+        FaultEffect::Pause(PauseEffect { scope: PauseScope::Io, receive_buffer: u32::MAX, on_resume: None })
+    };
+    let lines_of = |fault_events: &[(Time, FaultEvent)]| of_node(&run(fault_events, 9).0, "m0", 2).join("\n");
+    let expected = lines_of(&[(at(2), begin(1, M0, pause())), (at(8), end(1))]);
+    for (first, second, ends) in [
+        (block(), block(), [1, 2]),
+        (block(), pause(), [1, 2]),
+        (block(), pause(), [2, 1]),
+        (pause(), block(), [1, 2]),
+        (pause(), block(), [2, 1]),
+    ] {
+        let fault_events = [
+            (at(2), begin(1, M0, first)),
+            (at(4), begin(2, M0, second)),
+            (at(6), end(ends[0])),
+            (at(8), end(ends[1])),
+        ];
+        assert_eq!(lines_of(&fault_events), expected, "{fault_events:?}");
     }
 }
 
