@@ -8,7 +8,7 @@ use crate::engine::monitoring::{AtDeadline, PauseGuard};
 use crate::engine::protocol::Latency;
 use crate::engine::protocol::cluster::{NodeId, NodeRole};
 use crate::model::detectors::SilenceStart;
-use crate::model::faults::FaultConfig;
+use crate::model::faults::{FaultConfig, FaultTiming};
 use crate::model::topologies::TopologyConfig;
 
 impl Scenario {
@@ -152,6 +152,11 @@ impl Scenario {
                         .to_owned(),
                 )
             }
+            FaultConfig::Partition(_) if self.never_heals_after(fault) => Some(
+                "after a partition that is longer than `gossip_to_dead`, SWIM can stay split for good; to heal as Serf does, \
+                 write reconnect_interval = \"30s\" in [topology]"
+                    .to_owned(),
+            ),
             FaultConfig::Partition(partition) => {
                 let ungrouped = self.group_by_role(partition.observers_in_no_group(&self.cluster()));
                 let count: u32 = ungrouped.iter().map(|range| range.end - range.start).sum();
@@ -170,6 +175,16 @@ impl Scenario {
             }
             _ => None,
         }
+    }
+
+    /// Whether a partition usually ends only when no member contacts the other side any more.
+    fn never_heals_after(&self, partition: &FaultConfig) -> bool {
+        let TopologyConfig::Swim(swim) = &self.topology else { return false };
+        let length = partition
+            .disturbance_timing()
+            .and_then(FaultTiming::duration)
+            .map(|lengths| lengths.quantile(0.5));
+        length.zip(swim.last_contact_with_dead()).is_some_and(|(length, limit)| length > limit.seconds())
     }
 
     /// Combines consecutive nodes of the same role into ranges.

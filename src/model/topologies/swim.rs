@@ -115,6 +115,11 @@ fn default_probe_timeout(interval: Span) -> Span {
 }
 
 impl Swim {
+    /// How long a dead member is still contacted; `None` if that never ends.
+    pub(crate) fn last_contact_with_dead(&self) -> Option<Span> {
+        (self.reconnect_interval == Span::ZERO).then_some(self.gossip_to_dead)
+    }
+
     fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
         let (probe_timeout, interval) = (self.probe_timeout, self.heartbeat_schedule.interval);
         if probe_timeout > interval {
@@ -174,12 +179,13 @@ impl Topology for Swim {
     }
 
     fn sends_on_timer(&self, timer: &Timer) -> bool {
-        !matches!(timer, Timer::ProbeFailed(_) | Timer::SuspicionTimeout(_))
+        !matches!(timer, Timer::ProbeFailed(_) | Timer::SuspicionTimeout(_) | Timer::Reconnect)
     }
 
     fn waits_for_io(&self, state: &MemberState, timer: &Timer) -> bool {
         match timer {
-            // The time of a probe runs from before its ping is sent. So one probe begins, and fails if it is stuck for long.
+            // The time of a probe runs from before its ping is sent. So one probe begins, and its thread is stuck.
+            // When it is free again, the time may be over, and the probe fails.
             Timer::Probe(_) => state.probe.in_progress,
             _ => self.sends_on_timer(timer),
         }
@@ -313,10 +319,14 @@ impl Swim {
             Span::ZERO => 0.0,
             base => interval / timing::push_pull_scaled(base, cluster.members).seconds(),
         };
+        let reconnects = match self.reconnect_interval {
+            Span::ZERO => 0.0,
+            period => interval / period.seconds(),
+        };
         Cost {
             messages: 2.0 + 2.0 * push_pulls,
             // The probe timer, the ping, the ack, and the probe timeout.
-            events: 4.0 + 3.0 * push_pulls,
+            events: 4.0 + 3.0 * push_pulls + reconnects,
             timers: self.probe_timeout.seconds() / interval + f64::from(u8::from(push_pulls > 0.0)),
             bytes: BYTES_PER_BROADCAST,
             ..Cost::default()

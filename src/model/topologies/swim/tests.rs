@@ -518,7 +518,8 @@ fn a_forgotten_member_returns_if_a_full_state_has_it_alive() {
         let mut updates = vec![sender];
         updates.extend(about_it.map(|status| update(N2, status, 1, N1)));
         let payload_id = node.recorder.payload_id(&updates);
-        let mut reply = Message::new(MessageKind::PushPullReply, N1, 0).with_updates(payload_id, updates.len());
+        let mut reply =
+            Message::new(MessageKind::PushPullReply, N1, 0).with_updates(payload_id, updates.len());
         reply.has_joined = has_joined;
         let expected = if returns { ("trust n2", 3) } else { ("", 2) };
         assert_eq!((&*node.receive(40_000, N1, reply), node.state.members), expected, "{case}");
