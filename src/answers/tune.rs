@@ -223,6 +223,11 @@ fn remarks(tuning: &Tuning) -> Vec<String> {
     let elsewhere =
         tuning.elsewhere.iter().map(|(name, rate)| format!("{name} {}", rate_text(goals, rate * factor)));
     let mut paragraphs = vec![causes_paragraph(tuning)];
+    if tuning.scenario.topology_properties().relays_heartbeats {
+        let text = "Nodes choose their partners at random. So a few of 100 faults can cause a false positive, even if \
+                    they are shorter than what a node survives.";
+        paragraphs.push(text.to_owned());
+    }
     if !tuning.elsewhere.is_empty() {
         let without = if tuning.scenario.has_own_network() {
             " and without the scenario's own latency and packet loss"

@@ -120,6 +120,19 @@ fn the_rate_includes_a_fault_that_follows_itself() {
     );
 }
 
+/// The trials for the survived outage see no harm at this length. But one of a hundred has some.
+#[test]
+fn the_rate_of_swim_includes_faults_that_are_nearly_always_survived() {
+    let scenario = "duration = '1h'\nreplications = 5\ncluster.nodes = 16\n\
+        topology = { kind = 'swim', probe_timeout = '200ms', gossip_to_dead = '1h' }\nnetwork = { loss = 0.01, transport = 'tcp' }\n\
+        faults = [{ kind = 'replay', nodes = 'n1..n3', period = '1m', events = [{ kind = 'outage', at = '8s', for = '4s' }] }]";
+    let limit =
+        number(&json(scenario, &format!("tune - --in {QUIET}"))["current"]["false_positives"]["high"]);
+    let counted =
+        number(&json(scenario, &format!("run - --in {QUIET}"))[0]["false_positives_low"]) * 30.0 * 24.0 / 5.0;
+    assert!(counted > 0.0 && limit > counted, "at most {limit} a month, but counted at least {counted}");
+}
+
 /// A formula for chance losses knew only the longer of the two timeouts in each of these scenarios.
 #[test]
 fn the_rate_of_chance_losses_includes_every_timeout_of_a_leader() {
@@ -266,6 +279,20 @@ fn a_key_that_other_settings_make_useless_gets_a_warning() {
     ] {
         let output = hbsim_with_input(&format!("{lease}\n{keys}"), &["check", "-"]);
         assert!(output.stderr.contains(key), "{}", output.stderr);
+    }
+}
+
+#[test]
+fn a_partition_from_which_swim_does_not_heal_gets_a_warning() {
+    for (keys, length, is_warned) in
+        [("", "2m", true), ("", "20s", false), (", reconnect_interval = '30s'", "2m", false)]
+    {
+        let scenario = format!(
+            "cluster.nodes = 6\ntopology = {{ kind = 'swim'{keys} }}\n\
+             faults = [{{ kind = 'partition', isolate = 'n0..n2', at = '1m', for = '{length}' }}]"
+        );
+        let output = hbsim_with_input(&scenario, &["check", "-"]);
+        assert_eq!(output.stderr.contains("stay split for good"), is_warned, "{scenario}\n{}", output.stderr);
     }
 }
 

@@ -304,7 +304,7 @@ impl FaultSampler<'_> {
         recurrence: &Recurrence,
         exposure: usize,
     ) -> Result<Vec<FaultClass>, Error> {
-        let (survived, longest) = (self.survived(exposure)?, self.longest_trial());
+        let (survived, longest) = (self.sure_share() * self.survived(exposure)?, self.longest_trial());
         let lengths = &recurrence.lengths;
         let rate = self.exposures[exposure].count() as f64 / recurrence.period.seconds();
         let edges = edges(

@@ -59,8 +59,8 @@ impl FaultSampler<'_> {
         let only_members = nodes.iter().all(|node| cluster.is_member(*node));
         let roles: fn(NodeRole) -> bool =
             if only_members { |role| role == NodeRole::Member } else { |_| true };
-        let pause = self.survived_by(ReplayKind::Pause, roles)?;
-        let outage = self.survived_by(ReplayKind::Outage, roles)?;
+        let pause = self.sure_share() * self.survived_by(ReplayKind::Pause, roles)?;
+        let outage = self.sure_share() * self.survived_by(ReplayKind::Outage, roles)?;
         // An event is survived if this is at most 1.
         let severity = |event: &ReplayEvent| match event.kind {
             ReplayKind::Pause => event.length() / pause,

@@ -8,6 +8,7 @@ use crate::base::units::numbers::round_to_two_digits;
 use crate::engine::protocol::cluster::NodeRole;
 use crate::model::logs::ReplayKind;
 use crate::model::metrics::Survival;
+use crate::model::topologies::DetectionModel;
 
 /// The lengths that are tried double after this many steps. Each step adds about 4 %.
 const STEPS_TO_DOUBLE: i32 = 16;
@@ -31,6 +32,8 @@ const MAX_TRIALS: f64 = 256.0;
 /// A detector can need this many reaction times to learn, before every trial. Then a proof has few, and a wide margin.
 const SLOW_LEARNING: f64 = 64.0;
 const TRIALS_AFTER_SLOW_LEARNING: usize = 8;
+/// In SWIM, outages of three quarters of the survived length were still harmful in 1 % of the trials.
+const SURE_SHARE_WITH_REFUTATION: f64 = 0.5;
 /// A monitor with this many members has one of them in about every phase.
 const MEMBERS_FOR_ALL_PHASES: u32 = 8;
 
@@ -98,6 +101,17 @@ impl FaultSampler<'_> {
             self.survived.insert(exposure, length);
         }
         Ok(self.survived[&exposure])
+    }
+
+    /// The share of a survived length below which a fault needs no further trials.
+    ///
+    /// If a refutation spreads by chance, harm begins gradually. A fault that dozens of trials have survived can still cause a
+    /// false positive in one of a hundred, and that matters if it is frequent.
+    pub(super) fn sure_share(&self) -> f64 {
+        match self.scenario.topology_model().detection {
+            DetectionModel::Probes { .. } => SURE_SHARE_WITH_REFUTATION,
+            _ => 1.0,
+        }
     }
 
     /// How many trials must show that a length is harmless.
