@@ -133,6 +133,21 @@ fn the_rate_of_swim_includes_faults_that_are_nearly_always_survived() {
     assert!(counted > 0.0 && limit > counted, "at most {limit} a month, but counted at least {counted}");
 }
 
+/// The followers notice that the leader was gone only when it is back. The fault hits the leader in a third of the runs.
+#[test]
+fn short_crashes_of_a_random_node_count_in_the_rate_and_do_not_hide_the_detection_time() {
+    let scenario = "cluster.nodes = 3\ndetector = { kind = 'timeout', timeout = '4500ms' }\n\
+        topology = { kind = 'leader', interval = '1s', election_timeout = ['3s', '6s'], pre_vote = true, candidate = 'highest' }\n\
+        faults = [{ kind = 'crash', nodes = 'random:1', mtbf = '10m', for = { kind = 'uniform', min = '300ms', max = '1400ms' } },\
+                  { kind = 'slow', nodes = 'n2', at = '0s', added_delay = '20ms' }]";
+    let review = &json(scenario, &format!("tune - --in {QUIET} --set duration=1s"))["current"];
+    let run = &json(scenario, &format!("run - --in {QUIET} --set duration=1h --replications 48"))[0];
+    let (limit, counted) =
+        (number(&review["false_positives"]["high"]), 30.0 * number(&run["false_positives_low"]));
+    assert!(counted > 0.0 && limit > counted, "at most {limit} a month, but counted at least {counted}");
+    assert!(number(&review["detection"]["value"]).is_finite(), "{review}");
+}
+
 /// A formula for chance losses knew only the longer of the two timeouts in each of these scenarios.
 #[test]
 fn the_rate_of_chance_losses_includes_every_timeout_of_a_leader() {

@@ -11,7 +11,7 @@ use crate::base::statistics::{self, Bounds, WeightedSamples};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
 use crate::engine::protocol::Latency;
-use crate::engine::rng::{Random, RandomStreams};
+use crate::engine::rng::Random;
 use crate::model::faults::{FaultConfig, FaultTiming, Recurrence};
 use crate::model::latencies::LatencyDistribution;
 
@@ -272,8 +272,7 @@ impl FaultSampler<'_> {
             {
                 classes.extend(self.log_classes(position, log)?);
             }
-            let streams = RandomStreams::new(scenario.seed, 0);
-            let Some(recurrence) = fault.recurrence(scenario.cluster(), streams) else { continue };
+            let Some(recurrence) = fault.recurrence(scenario.cluster(), scenario.seed) else { continue };
             for exposure in Exposure::by_role(&recurrence.effect, &recurrence.targets, scenario) {
                 let at_most = nodes * exposure.count() as f64 / recurrence.period.seconds();
                 let is_negligible = at_most < negligible && !exposure.harms_repeatedly();
@@ -304,8 +303,11 @@ impl FaultSampler<'_> {
         recurrence: &Recurrence,
         exposure: usize,
     ) -> Result<Vec<FaultClass>, Error> {
-        let (survived, longest) = (self.sure_share() * self.survived(exposure)?, self.longest_trial());
-        let lengths = &recurrence.lengths;
+        let (lengths, longest) = (&recurrence.lengths, self.longest_trial());
+        // A long failure is rightly detected, but a short one may only be when it is over. So no length of these is sure.
+        let is_short_failure =
+            self.scenario.faults[fault].is_failure() && lengths.quantile(0.5) < self.trials.spacing.reaction;
+        let survived = if is_short_failure { 0.0 } else { self.sure_share() * self.survived(exposure)? };
         let rate = self.exposures[exposure].count() as f64 / recurrence.period.seconds();
         let edges = edges(
             lengths,

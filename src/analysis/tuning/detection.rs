@@ -51,7 +51,11 @@ pub(super) fn simulate(
 ) -> Result<Detection, Error> {
     let scenario = settings.with(&setting.assignments)?;
     if has_special_crashes(&scenario) {
-        return Ok(Detection::of(&evaluator.runs(scenario)?, goal, Failure::Crash));
+        let of_own = Detection::of(&evaluator.runs(scenario.clone())?, goal, Failure::Crash);
+        // They can be too rare for its runs.
+        if of_own.crashes > 0 {
+            return Ok(of_own);
+        }
     }
     let scenario = match smaller_cluster(&scenario) {
         Some(nodes) => settings

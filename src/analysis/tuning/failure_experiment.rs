@@ -148,15 +148,13 @@ impl FailureExperiment {
     }
 }
 
-/// How long a node that has failed needs until it observes the others as before.
+/// How long it takes after a failure until the timeouts are as before.
 ///
-/// `percentile` moves its timeout in slow steps, so a new observer can be many times faster than an old one. The other
-/// detectors that learn are slower at first, which is the safe side.
+/// `percentile` moves its timeout in slow steps, and failures interrupt that. So it would seem many times faster than it is.
+/// The other detectors that learn are slower at first, which is the safe side.
 fn time_to_learn_again(scenario: &Scenario) -> f64 {
-    let do_members_observe =
-        scenario.cluster().non_members() == 0 || scenario.topology_properties().elects_leader;
     let learns_in_steps = matches!(scenario.detector.kind, DetectorKind::Percentile(_));
-    if do_members_observe && learns_in_steps { scenario.time_scale().warmup } else { 0.0 }
+    if learns_in_steps { scenario.time_scale().warmup } else { 0.0 }
 }
 
 /// The time within which the failures of a round start. It covers everything periodic, because failures in the same phase

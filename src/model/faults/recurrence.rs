@@ -9,6 +9,9 @@ use crate::engine::protocol::{FaultEffect, FaultEvent, FaultTarget, Latency};
 use crate::engine::rng::RandomStreams;
 use crate::model::latencies::LatencyDistribution;
 
+/// The random nodes of this many runs stand for those of all.
+const RUNS_FOR_TARGETS: u64 = 32;
+
 /// A fault that occurs again and again.
 pub(crate) struct Recurrence {
     pub effect: FaultEffect,
@@ -62,24 +65,37 @@ impl FaultConfig {
     }
 
     /// `None` for logs, and for faults that do not recur.
-    pub(crate) fn recurrence(&self, cluster: Cluster, streams: RandomStreams) -> Option<Recurrence> {
+    pub(crate) fn recurrence(&self, cluster: Cluster, seed: u64) -> Option<Recurrence> {
         let timing = self.recurring_timing()?;
         // `mtbf` is the time between the end of one and the start of the next.
         let length =
             timing.duration().filter(|_| timing.is_random()).map_or(0.0, |lengths| lengths.quantile(0.5));
         let period = timing.period()? + Span::from_seconds(length);
         let first = self.with_timing(timing.only_first_start())?;
-        let mut starts = Vec::new();
-        for (time, event) in plan_all(&[first], &cluster, Time::ZERO + timing.latest_start(), streams) {
-            if let FaultEvent::Begin { target, effect, .. } = event {
-                starts.push((time, target, effect));
+        let (mut effect, mut by_run): (_, Vec<Vec<Vec<FaultTarget>>>) = (None, Vec::new());
+        for run in 0..RUNS_FOR_TARGETS {
+            let (end, mut starts) = (Time::ZERO + timing.latest_start(), Vec::new());
+            for (time, event) in
+                plan_all(std::slice::from_ref(&first), &cluster, end, RandomStreams::new(seed, run))
+            {
+                if let FaultEvent::Begin { target, effect: its_effect, .. } = event {
+                    effect.get_or_insert(its_effect);
+                    starts.push((time, target));
+                }
             }
+            let together = starts.chunk_by(|one, other| one.0 == other.0 && !timing.is_random());
+            by_run.push(together.map(|starts| starts.iter().map(|(_, target)| *target).collect()).collect());
         }
-        let together = starts.chunk_by(|one, other| one.0 == other.0 && !timing.is_random());
+        // Each run chooses its own `random` nodes, and it can matter which: one of them may be the leader.
+        let has_same_nodes = |targets: &Vec<Vec<FaultTarget>>| {
+            let (all, first) = (targets.concat(), by_run[0].concat());
+            all.len() == first.len() && (all == first || all.iter().all(|target| first.contains(target)))
+        };
+        let runs = if by_run.iter().all(has_same_nodes) { 1 } else { by_run.len() };
         Some(Recurrence {
-            effect: starts.first()?.2.clone(),
-            targets: together.map(|starts| starts.iter().map(|(_, target, _)| *target).collect()).collect(),
-            period,
+            effect: effect?,
+            targets: by_run[..runs].concat(),
+            period: period.times(runs as u64),
             lengths: timing.duration().unwrap_or(LatencyDistribution::constant(Span::LONGEST)),
         })
     }

@@ -150,9 +150,11 @@ impl Recommendation {
 
     /// The promise is for a single fault, without chance losses. `None` if the cluster has no such node.
     fn harmful_share(&self, fault: &str, length: f64) -> Option<f64> {
-        let recurs =
-            |fault: &toml::Value| ["mtbf", "every", "period"].iter().any(|key| fault.get(key).is_some());
-        let alone = self.generated.without_faults(recurs).without_loss();
+        // A fault that lasts can lose packets by chance, too.
+        let is_left_out = |fault: &toml::Value| {
+            ["mtbf", "every", "period", "loss"].iter().any(|key| fault.get(key).is_some())
+        };
+        let alone = self.generated.without_faults(is_left_out).without_loss();
         let with_length = |seconds: f64| {
             let keys = self.with_fault(&format!("{fault}, for = '{seconds:.4}s'"), length + LONG_FAULT / 2.0);
             Some(simulate(&self.scenario(&alone, &keys)?, TRIALS))
