@@ -82,8 +82,11 @@ impl FailureExperiment {
             (self.rounds(scenario), lasting_faults(scenario), scenario.time_scale());
         let expected = self.longer_by * (scale.longest_timeout + HEARTBEATS_TO_SPREAD * scale.gap);
         let (runs, rounds_per_run) = match self.statistic {
-            // A node that an action has killed would not be back for another crash.
-            _ if scale.restart.is_none() => (rounds.count.min(self.count), 1),
+            // A node that an action has killed would not be back for another crash. And `percentile` needs a whole warm-up to
+            // recover from one, with a result that depends on the phases of its run.
+            _ if scale.restart.is_none() || matches!(scenario.detector.kind, DetectorKind::Percentile(_)) => {
+                (rounds.count.min(self.count), 1)
+            }
             Statistic::Mean => (RUNS_FOR_MEAN, rounds.count.div_ceil(RUNS_FOR_MEAN)),
             Statistic::Quantile(_) => (RUNS_FOR_QUANTILE, rounds.count.div_ceil(RUNS_FOR_QUANTILE)),
         };
@@ -92,7 +95,7 @@ impl FailureExperiment {
         let failover =
             scenario.clients.map_or(0.0, |clients| expected + clients.delay_after_verdict().seconds());
         let length = (rounds.length * expected).max(failover);
-        let recovery = scale.recovery + scale.restart.unwrap_or(0.0) + time_to_learn_again(scenario);
+        let recovery = scale.recovery + scale.restart.unwrap_or(0.0);
         let window = start_window(scenario, &lasting, length, runs * rounds_per_run);
         let busy = length + recovery + rounds.rest * expected + (window - interval);
         let every = ((busy / interval).ceil() + HEARTBEATS_BETWEEN_ROUNDS) * interval;
@@ -118,7 +121,6 @@ impl FailureExperiment {
                 let heartbeats = self.longer_by
                     * f64::from(cluster.members)
                     * scenario.time_scale().heartbeats.max(MIN_HEARTBEATS);
-                let heartbeats = heartbeats + time_to_learn_again(scenario) / scenario.time_scale().gap;
                 let count = self.count * ((HEARTBEATS_FOR_ELECTIONS / heartbeats) as u64).max(1);
                 Rounds {
                     nodes: Target::leader(),
@@ -146,15 +148,6 @@ impl FailureExperiment {
             }
         }
     }
-}
-
-/// How long it takes after a failure until the timeouts are as before.
-///
-/// `percentile` moves its timeout in slow steps, and failures interrupt that. So it would seem many times faster than it is.
-/// The other detectors that learn are slower at first, which is the safe side.
-fn time_to_learn_again(scenario: &Scenario) -> f64 {
-    let learns_in_steps = matches!(scenario.detector.kind, DetectorKind::Percentile(_));
-    if learns_in_steps { scenario.time_scale().warmup } else { 0.0 }
 }
 
 /// The time within which the failures of a round start. It covers everything periodic, because failures in the same phase
