@@ -110,17 +110,24 @@ impl Recommendation {
         self.generated.scenario.faults.iter().any(|fault| fault.kind() == kind)
     }
 
-    /// The scenario keeps its faults, except for hangs that may end before any timeout. Unless some are crashes, it gets a
-    /// failure that lasts.
+    /// The scenario keeps its faults, except for hangs that may end before any timeout. Unless its runs have crashes, it gets
+    /// a failure that lasts.
     fn try_detection(&self) -> Option<(String, bool)> {
         let promised = self.json["detection"]["high"].as_f64()?;
         let has_leader = ["leader", "lease"].contains(&self.generated.scenario.topology.kind());
         let kind = if self.has_fault("hang") { "hang" } else { "crash" };
         let crash = format!("kind = '{kind}', nodes = '{}'", if has_leader { "leader" } else { "random:1" });
-        let added =
-            if self.has_fault("crash") { String::new() } else { self.with_fault(&crash, 3.0 * promised) };
-        let without_hangs = self.generated.without_faults(|fault| fault["kind"].as_str() == Some("hang"));
-        let scenario = self.scenario(&without_hangs, &added).expect("any node can crash");
+        let (own, failure) = (&self.generated.scenario, self.with_fault(&crash, 3.0 * promised));
+        let has_crashes =
+            || simulate(own, own.replications).iter().any(|run| !run.outcome.crashes.is_empty());
+        let scenario = match self.has_fault("crash") && has_crashes() {
+            true => self.scenario(&self.generated.without_faults(|fault| is_of_kind(fault, &["hang"])), ""),
+            false => self.scenario(
+                &self.generated.without_faults(|fault| is_of_kind(fault, &["hang", "crash"])),
+                &failure,
+            ),
+        };
+        let scenario = scenario.expect("any node can crash");
         let is_slow = scenario.warmup.seconds() > LONG_WARMUP;
         let runs = simulate(&scenario, if is_slow { CRASHES_AFTER_LONG_WARMUP } else { CRASHES });
         // A crash that recurs may be too rare for these runs.
@@ -183,4 +190,8 @@ impl Recommendation {
 
 fn simulate(scenario: &Scenario, runs: u32) -> Vec<RunRecord> {
     (0..runs).map(|run| run_alone(scenario, run, &RunControl::default()).expect("nothing stops it")).collect()
+}
+
+fn is_of_kind(fault: &toml::Value, kinds: &[&str]) -> bool {
+    fault["kind"].as_str().is_some_and(|kind| kinds.contains(&kind))
 }
