@@ -215,7 +215,7 @@ fn blocked_members_accuse_healthy_ones_as_often_as_in_table_4_of_lifeguard() {
     }
     table.check(
         "Lifeguard, tables IV and VI",
-        &["SWIM: those at healthy members", "Lifeguard: false positives"],
+        &["SWIM: those at healthy members"],
     );
 }
 

@@ -6,7 +6,8 @@
 //!
 //! - `probing`: pings, indirect probes, acks and nacks.
 //! - `membership`: alive, suspect and dead; when a suspicion times out; refutation.
-//! - `dissemination`: piggybacked updates, gossip and push-pull.
+//! - `dissemination`: piggybacked updates and gossip.
+//! - `push_pull`: the exchange of full states.
 //! - `reconnecting`: how a cluster heals after a long partition.
 //! - `timing`: how timeouts depend on the size of the cluster.
 
@@ -15,6 +16,7 @@ mod dissemination;
 mod membership;
 mod messages;
 mod probing;
+mod push_pull;
 mod reconnecting;
 mod records;
 mod shuffle;
@@ -102,6 +104,8 @@ impl Keyword for ProbeOrder {}
 const DEFAULT_GOSSIP_TO_DEAD: Span = Span::from_secs(30);
 /// The default of `tcp_fallback_rto`.
 const DEFAULT_RTO: Span = Span::from_millis(200);
+/// memberlist's `TCPTimeout` in a LAN. It gives up after this time: to open a connection, to send, and to wait for the reply.
+const TCP_TIMEOUT: Span = Span::from_secs(10);
 /// The worst local health.
 const MAX_HEALTH_SCORE: u8 = 7;
 /// The size of one update in a message.
@@ -187,6 +191,8 @@ impl Topology for Swim {
             // The time of a probe runs from before its ping is sent. So one probe begins, and its thread is stuck.
             // When it is free again, the time may be over, and the probe fails.
             Timer::Probe(_) => state.probe.in_progress,
+            // The same holds for a push-pull.
+            Timer::PushPull => false,
             _ => self.sends_on_timer(timer),
         }
     }
@@ -249,18 +255,15 @@ impl Topology for Swim {
         state: &mut MemberState,
         context: &mut impl Context<Self>,
         from: NodeId,
-        _sent: Time,
+        sent: Time,
         message: Message,
     ) {
         let Message { kind, subject, probe_number, .. } = message;
         match kind {
             MessageKind::PushPullRequest => {
-                // Answers with the state from before the merge, as memberlist does.
-                self.send_full_state(state, context, from, MessageKind::PushPullReply);
-                self.merge_full_state(state, context, message);
-                return;
+                return self.on_push_pull_request(state, context, from, sent, message);
             }
-            MessageKind::PushPullReply => return self.merge_full_state(state, context, message),
+            MessageKind::PushPullReply => return self.on_push_pull_reply(state, context, message),
             // Updates come first: a member that learns from a ping that it is suspected refutes that in its ack.
             _ => self.apply_updates(state, context, message.payload_id()),
         }

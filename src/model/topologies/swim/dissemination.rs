@@ -1,10 +1,10 @@
-//! Spreads updates: piggybacked on other messages, by gossip, and by push-pull.
+//! Spreads updates: piggybacked on other messages, and by gossip.
 
 use super::messages::{MemberStatus, Message, MessageKind, Update};
 use super::state::{MemberRecord, MemberState};
-use super::timing::{push_pull_scaled, retransmit_limit};
+use super::timing::retransmit_limit;
 use super::{Swim, Timer};
-use crate::base::units::time::{Span, Time};
+use crate::base::units::time::Span;
 use crate::engine::monitoring::grid_at_or_after;
 use crate::engine::protocol::Context;
 use crate::engine::protocol::cluster::NodeId;
@@ -98,55 +98,5 @@ impl Swim {
             }
         }
         self.schedule_gossip(state, context);
-    }
-
-    pub(super) fn schedule_push_pull(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        from: Time,
-    ) {
-        if self.push_pull_interval > Span::ZERO {
-            let wait = push_pull_scaled(self.push_pull_interval, state.members);
-            context.wake_at(from + wait, Timer::PushPull);
-        }
-    }
-
-    /// Starts a push-pull with a random member that is alive.
-    pub(super) fn push_pull(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
-        if self.push_pull_interval == Span::ZERO {
-            return;
-        }
-        let is_alive = |state: &MemberState, member| state.status(member) == MemberStatus::Alive;
-        let stream = context.random_at_this_time(RandomPurpose::FullExchange, context.me());
-        if let Some(member) = self.pick_members(state, context, stream, 1, is_alive).members().first() {
-            self.send_full_state(state, context, *member, MessageKind::PushPullRequest);
-        }
-    }
-
-    /// Sends all records. Members without a record are alive with incarnation 0.
-    pub(super) fn send_full_state(
-        &self,
-        state: &MemberState,
-        context: &mut impl Context<Self>,
-        to: NodeId,
-        kind: MessageKind,
-    ) {
-        let (me, incarnation) = (context.me(), state.incarnation);
-        let myself = Update { member: me, reported_by: me, status: MemberStatus::Alive, incarnation };
-        let others = state.records.iter().map(|(member, record)| Update {
-            member,
-            reported_by: me,
-            status: record.status(),
-            incarnation: record.incarnation,
-        });
-        let mut message = Message::new(kind, me, 0);
-        message.has_joined = state.has_joined;
-        if state.records.is_empty() && incarnation == 0 {
-            return context.send(to, message);
-        }
-        let all: Vec<Update> = std::iter::once(myself).chain(others).collect();
-        let payload_id = context.store_payload(&all);
-        context.send(to, message.with_updates(payload_id, all.len()));
     }
 }

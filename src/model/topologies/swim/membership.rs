@@ -4,7 +4,7 @@
 //! the same incarnation, dead overrides suspect, and suspect overrides alive (Das, Gupta and Motivala 2002, section
 //! 4.2).
 
-use super::messages::{MemberStatus, Message, Update};
+use super::messages::{MemberStatus, Update};
 use super::state::{Belief, MemberRecord, MemberState, Suspicion};
 use super::timing::SuspicionTimeoutRange;
 use super::{Swim, Timer};
@@ -33,44 +33,8 @@ impl Swim {
         }
     }
 
-    /// Merges the full state of another member. A member that is dead in it is only suspected here, so that it can
-    /// refute: the state may be old.
-    pub(super) fn merge_full_state(
-        &self,
-        state: &mut MemberState,
-        context: &mut impl Context<Self>,
-        message: Message,
-    ) {
-        let mut updates = message.payload_id().map_or_else(Vec::new, |id| context.payload(id).to_vec());
-        for &update in &updates {
-            match update.status {
-                MemberStatus::Alive => self.on_alive(state, context, update),
-                // After a restart, it takes all members for alive. A real one would never hear of this one.
-                MemberStatus::Forgotten if state.has_joined => (),
-                MemberStatus::Suspect | MemberStatus::Dead | MemberStatus::Forgotten => {
-                    let suspect =
-                        Update { reported_by: context.me(), status: MemberStatus::Suspect, ..update };
-                    self.on_suspect(state, context, suspect, None);
-                }
-            }
-        }
-        if !message.has_joined {
-            return;
-        }
-        state.has_joined = true;
-        // The members without an update are alive. That is news only about those that were forgotten.
-        updates.sort_by_key(|update| update.member);
-        for member in state.members_with(|record| record.status() == MemberStatus::Forgotten) {
-            if updates.binary_search_by_key(&member, |update| update.member).is_err() {
-                let alive =
-                    Update { member, reported_by: member, status: MemberStatus::Alive, incarnation: 0 };
-                self.on_alive(state, context, alive);
-            }
-        }
-    }
-
     /// A member is alive with a new incarnation. If it was forgotten, every incarnation is new.
-    fn on_alive(&self, state: &mut MemberState, context: &mut impl Context<Self>, update: Update) {
+    pub(super) fn on_alive(&self, state: &mut MemberState, context: &mut impl Context<Self>, update: Update) {
         let Update { member, incarnation, .. } = update;
         let is_forgotten = state.status(member) == MemberStatus::Forgotten;
         if member == context.me() || incarnation <= state.incarnation_of(member) && !is_forgotten {

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::base::units::time::Span;
+use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::PayloadId;
 use crate::engine::protocol::cluster::NodeId;
 use crate::model::topologies::DueTime;
@@ -17,7 +17,7 @@ pub(crate) struct Message {
     updates: u16,
     /// The member that the message is about, if it is neither sender nor receiver.
     pub(super) subject: NodeId,
-    /// The number of the probe at the member that started it.
+    /// The number of the probe at the member that started it. In a push-pull: the millisecond in which the wait began.
     pub(super) probe_number: u32,
     payload_id: PayloadId,
 }
@@ -105,6 +105,16 @@ impl Message {
         Message { kind, has_joined: true, updates: 0, subject, probe_number, payload_id: PayloadId(0) }
     }
 
+    /// A part of a push-pull. The member that has started it waits `since` this time.
+    pub(super) fn push_pull(kind: MessageKind, sender: NodeId, since: Time) -> Message {
+        Message::new(kind, sender, wrapping_millis(since))
+    }
+
+    /// How long the member that has started this push-pull has waited by then.
+    pub(super) fn waited_until(&self, time: Time) -> Span {
+        Span::from_millis(wrapping_millis(time).wrapping_sub(self.probe_number).into())
+    }
+
     /// Attaches a payload with at least one update.
     pub(super) fn with_updates(self, payload_id: PayloadId, updates: usize) -> Message {
         Message { updates: updates.min(usize::from(u16::MAX)) as u16, payload_id, ..self }
@@ -120,6 +130,11 @@ impl Message {
     pub(super) fn updates(&self) -> u16 {
         self.updates
     }
+}
+
+/// A whole time would make all events larger. This one wraps after 49 days, and no message waits for so long.
+fn wrapping_millis(time: Time) -> u32 {
+    (time.nanos() / Span::from_millis(1).nanos()) as u32
 }
 
 impl MessageKind {

@@ -4,14 +4,11 @@
 
 use super::messages::{MemberStatus, Message, MessageKind};
 use super::state::MemberState;
-use super::{Swim, Timer};
+use super::{Swim, TCP_TIMEOUT, Timer};
 use crate::base::units::time::Span;
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::{Context, handshake_timeout};
 use crate::engine::rng::RandomPurpose;
-
-/// memberlist's `TCPTimeout`: it gives up a connection that is not open after this time.
-const CONNECT_TIMEOUT: Span = Span::from_secs(10);
 
 impl Swim {
     /// Tries a random dead member. The living ones share this work, so that each dead one is tried about once in an interval.
@@ -34,19 +31,19 @@ impl Swim {
         retransmissions: u8,
     ) {
         let waited = (0..retransmissions).map(handshake_timeout).fold(Span::ZERO, |sum, wait| sum + wait);
-        state.connecting_to.take_if(|_| waited >= CONNECT_TIMEOUT);
+        state.connecting_to.take_if(|_| waited >= TCP_TIMEOUT);
         let Some(member) = state.connecting_to else {
             context.wake_at(context.now() + self.reconnect_interval, Timer::Reconnect);
             return;
         };
         context.send(member, Message::new(MessageKind::Connect, member, 0));
-        let wait = handshake_timeout(retransmissions).min(CONNECT_TIMEOUT - waited);
+        let wait = handshake_timeout(retransmissions).min(TCP_TIMEOUT - waited);
         context.wake_at(context.now() + wait, Timer::RetryConnect(retransmissions + 1));
     }
 
     pub(super) fn on_accepted(&self, state: &mut MemberState, context: &mut impl Context<Self>, by: NodeId) {
         if state.connecting_to.take_if(|member| *member == by).is_some() {
-            self.send_full_state(state, context, by, MessageKind::PushPullRequest);
+            self.request_full_state(state, context, by);
         }
     }
 }

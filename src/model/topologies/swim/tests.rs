@@ -496,6 +496,25 @@ fn push_pull_exchanges_the_full_state_and_turns_deaths_into_suspicions() {
     assert_eq!(node.config.extra_bytes(&large), 4 * 12, "an entry for every member");
 }
 
+#[test]
+fn a_push_pull_fails_if_it_has_to_wait_for_more_than_ten_seconds() {
+    use MessageKind::{PushPullReply, PushPullRequest};
+    // The wait begins at 1 s.
+    for (case, kind, sent, received, is_merged) in [
+        ("the output of the sender was blocked shortly", PushPullRequest, 11_000, 11_000, true),
+        ("it was blocked for too long", PushPullRequest, 11_001, 11_001, false),
+        ("the receiver was paused, and its kernel has kept the request", PushPullRequest, 1000, 60_000, true),
+        ("the reply is just in time", PushPullReply, 2000, 11_000, true),
+        ("the reply is late", PushPullReply, 2000, 11_001, false),
+    ] {
+        let TestNode { config, mut state, mut recorder } = TestNode::of(config(4));
+        let payload_id = recorder.payload_id(&[update(N2, MemberStatus::Suspect, 0, N1)]);
+        let message = Message::push_pull(kind, N1, time(1000)).with_updates(payload_id, 1);
+        config.on_message(&mut state, recorder.at(received), N1, time(sent), message);
+        assert_eq!(recorder.take_output().contains("suspect n2"), is_merged, "{case}");
+    }
+}
+
 /// n0 of three, which has forgotten n2.
 fn having_forgotten(config: Swim) -> TestNode {
     let mut node = TestNode::of(config);
@@ -518,8 +537,8 @@ fn a_forgotten_member_returns_if_a_full_state_has_it_alive() {
         let mut updates = vec![sender];
         updates.extend(about_it.map(|status| update(N2, status, 1, N1)));
         let payload_id = node.recorder.payload_id(&updates);
-        let mut reply =
-            Message::new(MessageKind::PushPullReply, N1, 0).with_updates(payload_id, updates.len());
+        let mut reply = Message::push_pull(MessageKind::PushPullReply, N1, time(40_000))
+            .with_updates(payload_id, updates.len());
         reply.has_joined = has_joined;
         let expected = if returns { ("trust n2", 3) } else { ("", 2) };
         assert_eq!((&*node.receive(40_000, N1, reply), node.state.members), expected, "{case}");
