@@ -32,7 +32,8 @@ use crashes::OpenCrash;
 use history::{History, Status};
 pub(crate) use leadership::ElectionRole;
 use leadership::Leaders;
-use run_outcome::{MissingCounts, Outcome, SampleOfMembers, WrongOpinion, WrongOpinionEnd};
+use run_outcome::{MissingCounts, Outcome, SampleOfMembers, WrongOpinionEnd};
+use wrong_opinions::LastOpinion;
 
 /// A node that is declared dead again within this time counts as flapping.
 pub(crate) const FLAP_WITHIN: Span = Span::from_secs(60);
@@ -55,20 +56,10 @@ impl SilenceEvidence {
     }
 }
 
-/// When an observer last changed its opinion of a subject. A time is `Time::NEVER` if it does not
-/// apply.
-#[derive(Clone, Copy, Debug)]
-struct OpinionTimes {
-    /// Since when the observer considers the subject dead.
-    considered_dead_since: Time,
-    /// When the observer last trusted the subject again.
-    trusted_at: Time,
-}
-
 /// All opinions of a subject that an observer has ever considered dead.
 #[derive(Clone, Debug, Default)]
 struct SubjectOpinions {
-    by_observer: NodeMap<OpinionTimes>,
+    by_observer: NodeMap<LastOpinion>,
     /// The observers whose verdicts mark the subject down. With [`Authority::FirstObserver`], these are
     /// all that consider it dead.
     declared_by: NodeMap<()>,
@@ -80,13 +71,18 @@ struct SubjectOpinions {
     false_positives: u64,
     /// How many wrong opinions about it have been counted.
     wrong_opinion_count: u64,
-    /// Present wrong opinions, by observer.
-    wrong_opinions: NodeMap<WrongOpinion>,
     /// Observers that started to watch the subject when it was already down, and when they did.
     watched_since: BTreeMap<NodeId, Time>,
 }
 
 impl SubjectOpinions {
+    /// The observers that have a wrong opinion now.
+    fn wrong_observers(&self) -> Vec<NodeId> {
+        let wrong =
+            self.by_observer.iter().filter(|(_, opinion)| matches!(opinion, LastOpinion::Wrong { .. }));
+        wrong.map(|(observer, _)| observer).collect()
+    }
+
     /// The verdicts of observers that are down end.
     fn drop_verdicts_of(&mut self, down: &[bool]) {
         for observer in self.declared_by.nodes().into_iter().filter(|observer| down[observer.index()]) {
@@ -146,8 +142,7 @@ impl Scorer {
     /// Memory in bytes per node.
     pub(crate) const BYTES_PER_NODE: usize = 1 + size_of::<u32>() + size_of::<Option<Box<SubjectOpinions>>>();
     /// Memory in bytes per opinion that a node is dead, in trees that are two thirds full.
-    pub(crate) const BYTES_PER_OPINION: usize =
-        (2 * size_of::<NodeId>() + size_of::<OpinionTimes>() + size_of::<Time>()) * 3 / 2;
+    pub(crate) const BYTES_PER_OPINION: usize = (2 * size_of::<NodeId>() + size_of::<LastOpinion>()) * 3 / 2;
 
     /// Creates a scorer. Results count from `count_from` on.
     pub(crate) fn new(cluster: Cluster, properties: &Properties, count_from: Time) -> Scorer {
@@ -309,7 +304,7 @@ impl Scorer {
             self.close_crash(crash, observers, end);
         }
         for subject in self.subjects.nodes() {
-            for observer in self.subjects.get_or_default(subject).wrong_opinions.nodes() {
+            for observer in self.subjects.get_or_default(subject).wrong_observers() {
                 self.end_wrong_opinion(Pair { observer, subject }, end, WrongOpinionEnd::RunEnded);
             }
             self.count_if_stuck_down(subject, end);

@@ -213,10 +213,7 @@ fn blocked_members_accuse_healthy_ones_as_often_as_in_table_4_of_lifeguard() {
         table.count(&format!("{name}: those at healthy members"), published[1], totals[1]);
         table.near(&format!("{name}: million messages"), published[2], totals[2] / 1e6);
     }
-    table.check(
-        "Lifeguard, tables IV and VI",
-        &["SWIM: those at healthy members"],
-    );
+    table.check("Lifeguard, tables IV and VI", &["SWIM: those at healthy members"]);
 }
 
 /// The wrong opinions about healthy members, those of them at healthy members, and the messages.

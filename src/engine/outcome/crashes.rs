@@ -99,7 +99,7 @@ impl Scorer {
             self.add_verdict(node);
         }
         if let Some(opinions) = self.subjects.get(node) {
-            for observer in opinions.wrong_opinions.nodes() {
+            for observer in opinions.wrong_observers() {
                 self.end_wrong_opinion(
                     Pair { observer, subject: node },
                     now,
@@ -200,8 +200,7 @@ impl Scorer {
     }
 
     fn considered_dead_since(&self, Pair { observer, subject }: Pair) -> Option<Time> {
-        let since = self.subjects.get(subject)?.by_observer.get(observer)?.considered_dead_since;
-        (since != Time::NEVER).then_some(since)
+        self.subjects.get(subject)?.by_observer.get(observer)?.dead_since()
     }
 
     /// When an observer started, or started to watch a subject that is down.

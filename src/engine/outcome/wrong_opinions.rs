@@ -1,12 +1,56 @@
 //! Wrong opinions: which living nodes are suspected or considered dead, why, and for how long.
 
-use super::{OpinionTimes, Scorer, SilenceEvidence};
-use crate::base::units::time::Time;
+use super::{Scorer, SilenceEvidence};
+use crate::base::units::time::{Span, Time};
 use crate::engine::outcome::run_outcome::{Cause, MAX_WRONG_OPINIONS, WrongOpinion, WrongOpinionEnd};
 use crate::engine::protocol::Authority;
 use crate::engine::protocol::cluster::{NodeId, Pair};
 
+/// The opinion of an observer that has once considered a subject dead. A partition of a large cluster causes millions.
+#[derive(Clone, Debug)]
+pub(super) enum LastOpinion {
+    Trusted {
+        since: Time,
+    },
+    /// It considers the subject dead, and that does not count as wrong, or no longer.
+    Dead {
+        since: Time,
+    },
+    /// Most were only reported by others, and need no details.
+    Wrong {
+        since: Time,
+        details: Option<Box<Details>>,
+    },
+}
+
+/// What a [`WrongOpinion`] says about its cause.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) struct Details {
+    cause: Cause,
+    evidence: SilenceEvidence,
+    late: Option<Span>,
+}
+
+impl Default for Details {
+    fn default() -> Details {
+        Details { cause: Cause::ReportedByOther, evidence: SilenceEvidence::reported_by_other(), late: None }
+    }
+}
+
+impl LastOpinion {
+    pub(super) fn dead_since(&self) -> Option<Time> {
+        match *self {
+            LastOpinion::Trusted { .. } => None,
+            LastOpinion::Dead { since } | LastOpinion::Wrong { since, .. } => Some(since),
+        }
+    }
+}
+
 impl Scorer {
+    fn last_opinion(&mut self, pair: Pair) -> Option<&mut LastOpinion> {
+        self.subjects.get_mut(pair.subject)?.by_observer.get_mut(pair.observer)
+    }
+
     /// An observer suspects a subject.
     pub(crate) fn suspect(&mut self, pair: Pair, now: Time, evidence: SilenceEvidence) {
         self.assert_can_have_opinion(pair);
@@ -27,27 +71,27 @@ impl Scorer {
             return; // For example, a monitor that watches another monitor.
         }
         self.declaring_observers.insert(pair.observer, ());
-        let by_observer = &mut self.subjects.get_or_default(pair.subject).by_observer;
-        let trusted_at = match by_observer.get(pair.observer) {
-            Some(times) if times.considered_dead_since != Time::NEVER => return, // It already considers it dead.
-            times => times.map_or(Time::NEVER, |times| times.trusted_at),
+        let is_flap = match self.last_opinion(pair) {
+            Some(LastOpinion::Trusted { since }) => now - *since <= super::FLAP_WITHIN,
+            Some(_) => return, // It already considers it dead.
+            None => false,
         };
-        by_observer.insert(pair.observer, OpinionTimes { considered_dead_since: now, trusted_at });
-        if trusted_at != Time::NEVER && now - trusted_at <= super::FLAP_WITHIN && now >= self.count_from {
+        if is_flap && now >= self.count_from {
             self.outcome.flaps += self.followed.weight_of(pair.subject);
         }
+        let opinion = if self.has_failed(pair.subject) {
+            LastOpinion::Dead { since: now }
+        } else {
+            let details = Details { cause: self.cause(pair.subject, evidence), evidence, late: None };
+            LastOpinion::Wrong {
+                since: now,
+                details: (details != Details::default()).then(|| Box::new(details)),
+            }
+        };
+        self.subjects.get_or_default(pair.subject).by_observer.insert(pair.observer, opinion);
         if self.authority == Authority::FirstObserver {
             self.declare_dead(pair, now);
         }
-        if self.has_failed(pair.subject) {
-            return;
-        }
-        let cause = self.cause(pair.subject, evidence);
-        let SilenceEvidence { last_heartbeat, missing, .. } = evidence;
-        let (start, end, ending, late) = (now, Time::NEVER, WrongOpinionEnd::RunEnded, None);
-        let opinions = self.subjects.get_or_default(pair.subject);
-        let wrong_opinion = WrongOpinion { pair, start, end, ending, cause, last_heartbeat, missing, late };
-        opinions.wrong_opinions.insert(pair.observer, wrong_opinion);
     }
 
     fn cause(&self, subject: NodeId, evidence: SilenceEvidence) -> Cause {
@@ -62,37 +106,40 @@ impl Scorer {
 
     /// An observer receives a heartbeat, sent at `sent`, from a subject that it considers dead.
     pub(crate) fn heartbeat_from_dead(&mut self, pair: Pair, sent: Time, now: Time) {
-        let Some(opinions) = self.subjects.get_mut(pair.subject) else { return };
-        if let Some(wrong_opinion) = opinions.wrong_opinions.get_mut(pair.observer)
-            && wrong_opinion.late.is_none()
-            && sent < wrong_opinion.start
+        if let Some(LastOpinion::Wrong { since, details }) = self.last_opinion(pair)
+            && sent < *since
         {
-            wrong_opinion.late = Some(now - wrong_opinion.start);
+            details.get_or_insert_default().late.get_or_insert(now - *since);
         }
     }
 
     /// An observer trusts a subject again.
     pub(crate) fn trust(&mut self, pair: Pair, now: Time) {
-        let Some(opinions) = self.subjects.get_mut(pair.subject) else { return };
-        let Some(times) = opinions.by_observer.get_mut(pair.observer) else { return };
-        if times.considered_dead_since == Time::NEVER {
-            return; // It only suspected the subject.
-        }
-        let detected = times.considered_dead_since;
-        *times = OpinionTimes { considered_dead_since: Time::NEVER, trusted_at: now };
+        let Some(opinion) = self.last_opinion(pair) else { return };
+        let Some(detected) = opinion.dead_since() else { return }; // It only suspected the subject.
+        let before = std::mem::replace(opinion, LastOpinion::Trusted { since: now });
         self.withdraw_detection(pair, detected);
-        self.end_wrong_opinion(pair, now, WrongOpinionEnd::Corrected);
+        self.count_if_wrong(pair, before, now, WrongOpinionEnd::Corrected);
         if self.authority == Authority::FirstObserver {
             self.end_verdict(pair, now);
         }
     }
 
+    /// An opinion no longer counts as wrong, although the observer keeps it.
     pub(super) fn end_wrong_opinion(&mut self, pair: Pair, now: Time, ending: WrongOpinionEnd) {
-        let Some(opinions) = self.subjects.get_mut(pair.subject) else { return };
-        let Some(mut wrong_opinion) = opinions.wrong_opinions.remove(pair.observer) else { return };
-        opinions.wrong_opinion_count += u64::from(wrong_opinion.start >= self.count_from);
-        wrong_opinion.end = now;
-        wrong_opinion.ending = ending;
+        let Some(opinion) = self.last_opinion(pair) else { return };
+        let Some(since) = opinion.dead_since() else { return };
+        let before = std::mem::replace(opinion, LastOpinion::Dead { since });
+        self.count_if_wrong(pair, before, now, ending);
+    }
+
+    fn count_if_wrong(&mut self, pair: Pair, opinion: LastOpinion, now: Time, ending: WrongOpinionEnd) {
+        let LastOpinion::Wrong { since: start, details } = opinion else { return };
+        let Details { cause, evidence, late } = details.map_or_else(Details::default, |details| *details);
+        let SilenceEvidence { last_heartbeat, missing, .. } = evidence;
+        let wrong_opinion =
+            WrongOpinion { pair, start, end: now, ending, cause, last_heartbeat, missing, late };
+        self.subjects.get_or_default(pair.subject).wrong_opinion_count += u64::from(start >= self.count_from);
         let (is_old, is_known) = (wrong_opinion.start < self.count_from, ending.is_known());
         if is_old && now <= self.count_from {
             return;
