@@ -10,6 +10,8 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use smallvec::SmallVec;
+
 use super::cluster::NodeId;
 use crate::base::units::time::{Span, Time};
 use crate::engine::network::LinkOverride;
@@ -21,6 +23,9 @@ const GROUPS_OF_ALL: usize = 32;
 const GROUPS_OF_STRATUM: usize = 8;
 /// Where faults differ, a group is at most a third as large as all groups with longer faults together.
 const GROWTH: usize = 3;
+
+/// Room for a usual sample in a table of two bytes for each entry, without an allocation: a few cache lines.
+pub(crate) type Entries = SmallVec<[u16; 112]>;
 
 /// The followed members. Each has an entry in the tables.
 #[derive(Debug, Default)]

@@ -285,7 +285,7 @@ impl Topology for Gossip {
         if let Some(entry) = my_entry(context) {
             counters.set(entry, (context.now().nanos() / self.heartbeat_schedule.interval.nanos()) as u32);
         }
-        MemberState { counters, partners: Partners::new(me, self.fanout) }
+        MemberState { counters, partners: Partners::new(me) }
     }
 
     fn on_timer(

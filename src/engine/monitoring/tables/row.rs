@@ -2,7 +2,10 @@
 
 use std::collections::VecDeque;
 
+use smallvec::smallvec;
+
 use crate::base::units::time::Time;
+use crate::engine::protocol::followed::Entries;
 use crate::engine::protocol::{Detector, HeartbeatArrival};
 
 /// The histories of all subjects of one observer, by their entry in the table.
@@ -10,6 +13,7 @@ use crate::engine::protocol::{Detector, HeartbeatArrival};
 /// If a deadline depends only on the last heartbeat, the row stores the number of the last arrival in 2 bytes
 /// instead of a history. Memory bandwidth limits the speed for tables of 10,000
 /// nodes.
+#[expect(clippy::large_enum_variant, reason = "a box would be a further cache miss for each message")]
 pub(super) enum HistoryRow<M> {
     /// The detector's history of each subject.
     Histories(Vec<M>),
@@ -19,7 +23,7 @@ pub(super) enum HistoryRow<M> {
 
 /// The last arrivals, and which of them last included each subject.
 pub(super) struct ArrivalLog {
-    last: Vec<u16>,
+    last: Entries,
     /// The time from which each arrival counts. A fixed timeout needs no more.
     log: VecDeque<Time>,
     /// The number of the first arrival in `log`. Earlier ones are not needed any more.
@@ -56,7 +60,7 @@ impl<M> HistoryRow<M> {
         now: Time,
     ) -> HistoryRow<M> {
         let mut row = if in_order && detector.has_fixed_timeout() && members <= MAX_MEMBERS_FOR_LOG {
-            let last = vec![NO_ARRIVAL; members];
+            let last = smallvec![NO_ARRIVAL; members];
             HistoryRow::Arrivals(ArrivalLog { last, log: VecDeque::new(), first: 1, started: now })
         } else {
             HistoryRow::Histories((0..members).map(|_| detector.start(now)).collect())
@@ -197,7 +201,7 @@ impl ArrivalLog {
     /// The numbers have run out. Keeps the arrivals that subjects refer to, and numbers them from 1.
     #[cold]
     fn renumber(&mut self) {
-        let mut used = self.last.clone();
+        let mut used = self.last.to_vec();
         used.retain(|number| ![NO_ARRIVAL, NOT_IN_ROW].contains(number));
         used.sort_unstable();
         used.dedup();

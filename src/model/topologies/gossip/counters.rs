@@ -3,11 +3,15 @@
 //! Gossip spends most of its time merging tables, so they are small. A table has the lower 16 bits of each counter. The
 //! upper 16 bits follow only once a counter needs them, which is after 18 hours with an interval of a second.
 
+use smallvec::smallvec;
+
+use crate::engine::protocol::followed::Entries;
+
 /// The table of a member.
 #[derive(Clone, Debug)]
 pub(super) struct Counters {
     members: usize,
-    words: Vec<u16>,
+    words: Entries,
 }
 
 /// The counter of a member in the words of a table.
@@ -19,7 +23,7 @@ pub(super) fn counter_in(words: &[u16], members: usize, member: usize) -> u32 {
 impl Counters {
     /// All counters are zero.
     pub(super) fn new(members: usize) -> Counters {
-        Counters { members, words: vec![0; members] }
+        Counters { members, words: smallvec![0; members] }
     }
 
     #[inline]

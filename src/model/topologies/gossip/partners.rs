@@ -1,14 +1,19 @@
 //! The random choice of gossip partners.
 
+use smallvec::SmallVec;
+
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::rng::Random;
+
+/// Usually three partners, or one excluded member.
+type Members = SmallVec<[u32; 4]>;
 
 /// The partners of the current round, and the members that are never chosen.
 #[derive(Debug)]
 pub(super) struct Partners {
-    selected: Vec<u32>,
+    selected: Members,
     /// This member, and those that it considers dead with `avoid = "dead"`. Sorted by id.
-    excluded: Vec<u32>,
+    excluded: Members,
 }
 
 /// How many members there are, and how many of them are seeds: the first ones.
@@ -19,8 +24,8 @@ pub(super) struct Seeds {
 }
 
 impl Partners {
-    pub(super) fn new(me: NodeId, fanout: u32) -> Partners {
-        Partners { selected: Vec::with_capacity(fanout as usize), excluded: vec![me.0] }
+    pub(super) fn new(me: NodeId) -> Partners {
+        Partners { selected: Members::new(), excluded: Members::from_slice(&[me.0]) }
     }
 
     /// Excludes a member from the random choice, or includes it again.
@@ -104,7 +109,7 @@ impl Seeds {
 
 /// Chooses `count` different numbers below `bound` (Floyd's algorithm: Bentley and Floyd, "Programming pearls",
 /// 1987).
-fn draw_distinct(partners: &mut Vec<u32>, count: u32, bound: u32, mut below: impl FnMut(u32) -> u32) {
+fn draw_distinct(partners: &mut Members, count: u32, bound: u32, mut below: impl FnMut(u32) -> u32) {
     partners.clear();
     for last in bound - count..bound {
         let drawn = below(last + 1);
@@ -124,7 +129,7 @@ mod tests {
     #[test]
     fn partners_are_different_and_all_are_equally_likely() {
         let mut stream = stream();
-        let (mut partners, mut drawn) = (Vec::new(), [0u32; 5]);
+        let (mut partners, mut drawn) = (Members::new(), [0u32; 5]);
         for _ in 0..10_000 {
             draw_distinct(&mut partners, 3, 5, |bound| stream.below(bound));
             let mut sorted = partners.clone();
@@ -157,7 +162,7 @@ mod tests {
 
     #[test]
     fn without_a_seed_among_the_partners_one_is_contacted_with_the_share_of_seeds() {
-        let mut partners = Partners::new(NodeId(2), 1);
+        let mut partners = Partners::new(NodeId(2));
         let (_, extra) = count_contacts(&mut partners, 2, 1);
         // Three of five partners are not seeds. Then a seed is contacted with probability 2/5.
         assert!(is_near(extra[0], 0.12) && is_near(extra[1], 0.12), "{extra:?}");
@@ -170,7 +175,7 @@ mod tests {
 
     #[test]
     fn the_only_seed_does_not_contact_itself() {
-        let mut partners = Partners::new(NodeId(0), 1);
+        let mut partners = Partners::new(NodeId(0));
         let mut stream = stream();
         partners.select(1, 6, |bound| stream.below(bound));
         for _ in 0..100 {
@@ -183,7 +188,7 @@ mod tests {
 
     #[test]
     fn dead_members_are_contacted_now_and_then() {
-        let mut partners = Partners::new(NodeId(2), 1);
+        let mut partners = Partners::new(NodeId(2));
         [1, 4].iter().for_each(|dead| partners.set_excluded(NodeId(*dead), true));
         let (drawn, extra) = count_contacts(&mut partners, 0, 1);
         // Three are trusted, two are dead: a dead one is contacted with probability 2 / (3 + 1).
@@ -199,7 +204,7 @@ mod tests {
 
     #[test]
     fn a_member_that_considers_all_others_dead_contacts_a_seed_and_a_dead_one() {
-        let mut partners = Partners::new(NodeId(2), 3);
+        let mut partners = Partners::new(NodeId(2));
         [0, 1, 3, 4, 5].iter().for_each(|dead| partners.set_excluded(NodeId(*dead), true));
         let (drawn, extra) = count_contacts(&mut partners, 1, 3);
         assert_eq!(drawn, [0; 6]);

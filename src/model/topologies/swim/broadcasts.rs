@@ -4,6 +4,8 @@ mod backlog;
 
 use std::cmp::Reverse;
 
+use smallvec::SmallVec;
+
 use super::messages::Update;
 use backlog::Backlog;
 
@@ -14,6 +16,9 @@ const LONG_QUEUE: usize = 3 * MAX_UPDATES;
 /// A backlog of this length becomes a queue again. That is still sorted for the next message, so the order stays the same.
 const SHORT_BACKLOG: usize = 2 * MAX_UPDATES;
 
+/// The updates of one message.
+pub(super) type Updates = SmallVec<[Update; MAX_UPDATES]>;
+
 /// The updates that a member still sends to others, each a limited number of times. There is at most one per member:
 /// a new update replaces the old one.
 #[derive(Clone, Debug, Default)]
@@ -23,8 +28,6 @@ pub(super) struct BroadcastQueue {
     backlog: Option<Box<Backlog>>,
     /// How many updates were ever added.
     added: u32,
-    /// A buffer for the updates of one message.
-    taken: Vec<Update>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -56,27 +59,25 @@ impl BroadcastQueue {
 
     /// Takes the updates for one message. Those that were sent least often come first, then the newest. An update
     /// that was sent `limit` times leaves the queue.
-    pub(super) fn take_updates(&mut self, limit: u32) -> &[Update] {
-        self.taken.clear();
+    pub(super) fn take_updates(&mut self, limit: u32, taken: &mut Updates) {
         self.end_backlog_if(|backlog| backlog.limit != limit);
         if let Some(backlog) = &mut self.backlog {
-            backlog.take_updates(&mut self.taken);
+            backlog.take_updates(taken);
             self.end_backlog_if(|backlog| backlog.len() <= SHORT_BACKLOG || backlog.is_mostly_empty());
         } else {
-            self.take_from_queue(limit);
+            self.take_from_queue(limit, taken);
             if self.queue.len() > LONG_QUEUE {
                 self.backlog = Some(Box::new(Backlog::of(std::mem::take(&mut self.queue), limit)));
             }
         }
-        &self.taken
     }
 
-    fn take_from_queue(&mut self, limit: u32) {
+    fn take_from_queue(&mut self, limit: u32, taken: &mut Updates) {
         if self.queue.len() > MAX_UPDATES {
             self.queue.sort_unstable_by_key(|broadcast| (broadcast.transmits, Reverse(broadcast.number)));
         }
         for broadcast in self.queue.iter_mut().take(MAX_UPDATES) {
-            self.taken.push(broadcast.update);
+            taken.push(broadcast.update);
             broadcast.transmits += 1;
         }
         self.queue.retain(|broadcast| broadcast.transmits < limit);
@@ -102,7 +103,13 @@ mod tests {
     }
 
     fn take(broadcasts: &mut BroadcastQueue, limit: u32) -> Vec<u32> {
-        broadcasts.take_updates(limit).iter().map(|update| update.member.0).collect()
+        take_updates(broadcasts, limit).iter().map(|update| update.member.0).collect()
+    }
+
+    fn take_updates(broadcasts: &mut BroadcastQueue, limit: u32) -> Vec<Update> {
+        let mut taken = Updates::new();
+        broadcasts.take_updates(limit, &mut taken);
+        taken.to_vec()
     }
 
     #[test]
@@ -122,10 +129,10 @@ mod tests {
     fn a_new_update_replaces_the_old_one_of_the_same_member() {
         let mut broadcasts = BroadcastQueue::default();
         broadcasts.add(update(1, MemberStatus::Suspect));
-        broadcasts.take_updates(2);
+        take_updates(&mut broadcasts, 2);
         broadcasts.add(update(1, MemberStatus::Dead));
         for _ in 0..2 {
-            assert_eq!(broadcasts.take_updates(2), [update(1, MemberStatus::Dead)]);
+            assert_eq!(take_updates(&mut broadcasts, 2), [update(1, MemberStatus::Dead)]);
         }
         assert!(broadcasts.is_empty());
     }
@@ -156,9 +163,9 @@ mod tests {
             if random.below(200) == 0 {
                 limit = 1 + random.below(8);
             }
-            plain.taken.clear();
-            plain.take_from_queue(limit);
-            assert_eq!(fast.take_updates(limit), plain.taken, "message {message}");
+            let mut expected = Updates::new();
+            plain.take_from_queue(limit, &mut expected);
+            assert_eq!(take_updates(&mut fast, limit), expected[..], "message {message}");
             assert_eq!(fast.is_empty(), plain.is_empty());
             with_backlog += u32::from(fast.backlog.is_some());
         }

@@ -1,5 +1,6 @@
 //! Spreads updates: piggybacked on other messages, and by gossip.
 
+use super::broadcasts::Updates;
 use super::messages::{MemberStatus, Message, MessageKind, Update};
 use super::state::{MemberRecord, MemberState};
 use super::timing::retransmit_limit;
@@ -53,9 +54,11 @@ impl Swim {
         to: NodeId,
         message: Message,
     ) {
-        let piggybacked =
-            state.broadcasts.take_updates(retransmit_limit(self.retransmit_mult, state.members));
-        let payload_id = context.store_payload(piggybacked);
+        let mut piggybacked = Updates::new();
+        state
+            .broadcasts
+            .take_updates(retransmit_limit(self.retransmit_mult, state.members), &mut piggybacked);
+        let payload_id = context.store_payload(&piggybacked);
         context.send(to, message.with_updates(payload_id, piggybacked.len()));
     }
 
@@ -91,7 +94,7 @@ impl Swim {
         if !state.broadcasts.is_empty() {
             let stream = context.random_at_this_time(RandomPurpose::Gossip, me);
             let picked = self.pick_members(state, context, stream, self.gossip_fanout, accepts);
-            for member in picked.members() {
+            for member in &picked {
                 if !state.broadcasts.is_empty() {
                     self.send(state, context, *member, Message::new(MessageKind::Gossip, me, 0));
                 }

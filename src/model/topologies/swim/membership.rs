@@ -21,10 +21,15 @@ impl Swim {
         payload_id: Option<PayloadId>,
     ) {
         let Some(payload_id) = payload_id else { return };
-        for position in 0..context.payload(payload_id).len() {
-            let update = context.payload(payload_id)[position];
+        // One bit for each update. Without branches, the processor waits for all their cache misses at once.
+        let mut news = 0_u64;
+        for (position, update) in context.payload(payload_id).iter().enumerate() {
+            news |= u64::from(!state.records.is_old_news(update)) << position;
+        }
+        while news != 0 {
+            let update = context.payload(payload_id)[news.trailing_zeros() as usize];
+            news &= news - 1;
             match update.status {
-                _ if state.records.is_old_news(&update) => (),
                 MemberStatus::Alive => self.on_alive(state, context, update),
                 MemberStatus::Suspect => self.on_suspect(state, context, update, None),
                 MemberStatus::Dead => self.on_dead(state, context, update, SuspicionReason::ReportedByOther),

@@ -1,19 +1,18 @@
 //! Probes: ping, indirect probes through helpers, acks and nacks.
 
+use smallvec::SmallVec;
+
 use super::messages::{MemberStatus, Message, MessageKind, Update};
 use super::state::{MemberState, Probe, ProbeCursor, RelayedProbe};
-use super::{MAX_HEALTH_SCORE, MAX_PICKED, ProbeOrder, Swim, Timer};
+use super::{MAX_HEALTH_SCORE, ProbeOrder, Swim, Timer};
 use crate::base::units::time::Span;
 use crate::engine::protocol::Context;
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::rng::{Random, RandomPurpose};
 use crate::model::topologies::DueTime;
 
-/// A few different members, without allocation.
-pub(super) struct PickedMembers {
-    members: [NodeId; MAX_PICKED as usize],
-    count: usize,
-}
+/// A few different members. memberlist picks three.
+type PickedMembers = SmallVec<[NodeId; 4]>;
 
 impl Swim {
     /// The next probe is due. It is skipped while one is running that takes longer than an interval.
@@ -82,10 +81,10 @@ impl Swim {
             |state: &MemberState, member| member != target && state.status(member) == MemberStatus::Alive;
         let stream = context.random_at_this_time(RandomPurpose::IndirectProbe, context.me());
         let helpers = self.pick_members(state, context, stream, self.indirect_probes, can_help);
-        for helper in helpers.members() {
+        for helper in &helpers {
             self.send(state, context, *helper, Message::new(MessageKind::PingReq, target, probe_number));
         }
-        state.probe.helpers = helpers.members().len() as u16;
+        state.probe.helpers = helpers.len() as u16;
         if context.now() >= deadline {
             // memberlist asks its helpers even so. Their missing nacks tell a node that was paused that it is the problem.
             return self.probe_failed(state, context);
@@ -240,15 +239,14 @@ impl Swim {
     ) -> PickedMembers {
         let (me, members) = (context.me(), context.cluster().members);
         let others = members - 1;
-        let mut picked = PickedMembers { members: [me; MAX_PICKED as usize], count: 0 };
+        let mut picked = PickedMembers::new();
         let count = count.min(others) as usize;
         let mut candidates = candidates(me, members, stream);
-        while picked.count < count
+        while picked.len() < count
             && let Some(member) = candidates.next()
         {
-            if !picked.members().contains(&member) && accepts(state, member) {
-                picked.members[picked.count] = member;
-                picked.count += 1;
+            if !picked.contains(&member) && accepts(state, member) {
+                picked.push(member);
             }
         }
         picked
@@ -265,13 +263,6 @@ fn candidates(me: NodeId, members: u32, mut stream: Random) -> impl Iterator<Ite
 #[inline]
 fn other_member(me: NodeId, position: u32) -> NodeId {
     NodeId(position + u32::from(position >= me.0))
-}
-
-impl PickedMembers {
-    #[inline]
-    pub(super) fn members(&self) -> &[NodeId] {
-        &self.members[..self.count]
-    }
 }
 
 impl MemberState {

@@ -32,7 +32,7 @@ impl Swim {
         }
         let is_alive = |state: &MemberState, member| state.status(member) == MemberStatus::Alive;
         let stream = context.random_at_this_time(RandomPurpose::FullExchange, context.me());
-        if let Some(member) = self.pick_members(state, context, stream, 1, is_alive).members().first() {
+        if let Some(member) = self.pick_members(state, context, stream, 1, is_alive).first() {
             self.request_full_state(state, context, *member);
         }
     }

@@ -90,15 +90,24 @@ impl Records {
         }
     }
 
+    #[inline]
+    pub(super) fn incarnation(&self, member: NodeId) -> u64 {
+        match self.summary(member) {
+            Some(summary) => (summary.0 / Summary::STAGES).into(),
+            None => self.get(member).map_or(0, |record| record.incarnation),
+        }
+    }
+
     /// Whether an update surely changes nothing. If not, only the record can tell.
     #[inline]
     pub(super) fn is_old_news(&self, update: &Update) -> bool {
         let stage = match update.status {
             MemberStatus::Alive => Summary::ALIVE,
             MemberStatus::Suspect => Summary::CONFIRMED,
-            _ => Summary::DEAD,
+            MemberStatus::Dead | MemberStatus::Forgotten => Summary::DEAD,
         };
-        self.summary(update.member).is_some_and(|known| Summary::new(update.incarnation, stage) <= known)
+        let known = self.summaries.get(update.member.index()).copied().unwrap_or(Summary::UNKNOWN);
+        (known != Summary::UNKNOWN) & (Summary::new(update.incarnation, stage) <= known)
     }
 
     pub(super) fn insert(&mut self, member: NodeId, record: MemberRecord) {

@@ -3,6 +3,8 @@
 //! There is no record of a member that is alive with incarnation 0. So memory does not grow with the size of the
 //! cluster as long as nothing happens.
 
+use smallvec::SmallVec;
+
 use super::broadcasts::BroadcastQueue;
 use super::messages::MemberStatus;
 use super::records::Records;
@@ -76,6 +78,9 @@ pub(super) enum Belief {
     Forgotten,
 }
 
+/// Enough for a `suspicion_mult` of up to 6, as in all presets.
+const USUAL_CONFIRMATIONS: usize = 4;
+
 /// A member that is suspected, and by whom.
 #[derive(Clone, Debug)]
 pub(super) struct Suspicion {
@@ -83,7 +88,7 @@ pub(super) struct Suspicion {
     started: Time,
     /// Who suspected it first.
     suspected_by: NodeId,
-    confirmed_by: Vec<NodeId>,
+    confirmed_by: SmallVec<[NodeId; USUAL_CONFIRMATIONS]>,
     /// When the member is declared dead.
     pub(super) deadline: Time,
     /// Since when my own probe is unanswered; `None` if I only know of the suspicion from others.
@@ -105,7 +110,7 @@ impl MemberState {
 
     #[inline]
     pub(super) fn incarnation_of(&self, member: NodeId) -> u64 {
-        self.records.get(member).map_or(0, |record| record.incarnation)
+        self.records.incarnation(member)
     }
 
     /// Whether a member is dead or forgotten.
@@ -186,7 +191,7 @@ impl Suspicion {
             timeout,
             started: now,
             suspected_by: from,
-            confirmed_by: Vec::new(),
+            confirmed_by: SmallVec::new(),
             deadline,
             silent_since,
         }

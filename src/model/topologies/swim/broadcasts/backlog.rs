@@ -4,9 +4,10 @@
 //! updates of a block were sent equally often, so a message moves a few words instead of its updates.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 
-use super::{Broadcast, MAX_UPDATES};
+use smallvec::SmallVec;
+
+use super::{Broadcast, MAX_UPDATES, Updates};
 use crate::engine::protocol::node_map::NodeMap;
 use crate::model::topologies::swim::messages::Update;
 
@@ -24,19 +25,17 @@ pub(super) struct Backlog {
     /// For each block, the updates that were neither replaced nor sent often enough.
     waiting: Vec<u64>,
     len: usize,
-    /// The updates of each group. Some may have been replaced since.
-    groups: BTreeMap<Group, u64>,
+    /// The updates of each group, of which some may have been replaced since. Sorted: the last group is sent first.
+    groups: Vec<(Group, u64)>,
     /// Where the newest update about each member is.
     positions: NodeMap<u32>,
-    /// A buffer for the updates of one message, by their groups.
-    sent: Vec<(Group, u64)>,
 }
 
-/// The updates of one block that were sent equally often. Groups are sent in their order.
+/// The updates of one block that were sent equally often. The highest group is sent first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Group {
-    transmits: u32,
-    block: Reverse<u32>,
+    transmits: Reverse<u32>,
+    block: u32,
 }
 
 impl Backlog {
@@ -66,7 +65,15 @@ impl Backlog {
         self.waiting.resize(block + 1, 0);
         self.waiting[block] |= bit;
         self.len += 1;
-        *self.groups.entry(Group { transmits, block: Reverse(block as u32) }).or_default() |= bit;
+        self.join(Group { transmits: Reverse(transmits), block: block as u32 }, bit);
+    }
+
+    fn join(&mut self, group: Group, bits: u64) {
+        // It is nearly always close to the end.
+        match self.groups.iter().rposition(|(other, _)| *other <= group) {
+            Some(position) if self.groups[position].0 == group => self.groups[position].1 |= bits,
+            before => self.groups.insert(before.map_or(0, |position| position + 1), (group, bits)),
+        }
     }
 
     fn remove(&mut self, block: usize, bits: u64) {
@@ -75,31 +82,30 @@ impl Backlog {
     }
 
     /// Fills `taken` with the updates for one message.
-    pub(super) fn take_updates(&mut self, taken: &mut Vec<Update>) {
+    pub(super) fn take_updates(&mut self, taken: &mut Updates) {
         // They join their next group afterwards, so that the message has none of them twice.
-        let mut sent = std::mem::take(&mut self.sent);
+        let mut sent = SmallVec::<[(Group, u64); MAX_UPDATES]>::new();
         while taken.len() < MAX_UPDATES
-            && let Some(mut first) = self.groups.first_entry()
+            && let Some((group, in_group)) = self.groups.pop()
         {
-            let (group, mut bits) = (*first.key(), 0);
-            let waiting = *first.get() & self.waiting[group.block()];
+            let (waiting, mut bits) = (in_group & self.waiting[group.block()], 0);
             for position in newest_first(waiting).take(MAX_UPDATES - taken.len()) {
                 taken.push(self.updates[group.block() * BLOCK + position]);
                 bits |= 1 << position;
             }
-            match waiting ^ bits {
-                0 => first.remove(),
-                rest => first.insert(rest),
-            };
-            sent.extend((bits != 0).then_some((group, bits)));
-        }
-        for (group, bits) in sent.drain(..) {
-            match group.transmits + 1 {
-                transmits if transmits >= self.limit => self.remove(group.block(), bits),
-                transmits => *self.groups.entry(Group { transmits, ..group }).or_default() |= bits,
+            if waiting != bits {
+                self.groups.push((group, waiting ^ bits));
+            }
+            if bits != 0 {
+                sent.push((group, bits));
             }
         }
-        self.sent = sent;
+        for &(group, bits) in &sent {
+            match group.transmits.0 + 1 {
+                transmits if transmits >= self.limit => self.remove(group.block(), bits),
+                transmits => self.join(Group { transmits: Reverse(transmits), ..group }, bits),
+            }
+        }
     }
 
     /// The updates that wait, in any order.
@@ -108,7 +114,7 @@ impl Backlog {
         for (group, bits) in &self.groups {
             for position in newest_first(bits & self.waiting[group.block()]) {
                 let number = group.block() * BLOCK + position;
-                let (update, transmits) = (self.updates[number], group.transmits);
+                let (update, transmits) = (self.updates[number], group.transmits.0);
                 broadcasts.push(Broadcast { update, transmits, number: number as u32 });
             }
         }
@@ -118,7 +124,7 @@ impl Backlog {
 
 impl Group {
     fn block(self) -> usize {
-        self.block.0 as usize
+        self.block as usize
     }
 }
 
