@@ -31,6 +31,7 @@ use super::network::partitions::Partitions;
 use super::node_order::{NodeIndex, NodeOrder};
 use super::outcome::Scorer;
 use super::protocol::cluster::{Cluster, NodeId, Pair};
+use super::protocol::prefetch::prefetch;
 use super::protocol::{Detector, HeartbeatArrival, Opinion, Properties};
 use super::rng::{RandomPurpose, RandomStreams};
 use crate::base::units::time::{Span, Time};
@@ -275,7 +276,7 @@ impl<D: Detector> FailureDetector<D> {
     #[inline]
     pub(crate) fn prefetch(&self, node_order: &NodeOrder, pair: IndexPair) {
         if let Some(slot) = self.slot(node_order, pair) {
-            std::hint::black_box(self.subjects[slot].next_check);
+            prefetch(&self.subjects[slot]);
         }
     }
 

@@ -17,6 +17,7 @@ pub(crate) mod node_map;
 pub(crate) mod observers;
 pub(crate) mod opinion;
 pub(crate) mod payloads;
+pub(crate) mod prefetch;
 mod topology;
 
 pub(crate) use super::network::receive_queue::Capacity;

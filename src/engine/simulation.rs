@@ -39,6 +39,7 @@ use super::outcome::history::History;
 use super::outcome::message_counts::MessageCounts;
 use super::outcome::run_outcome::Outcome;
 use super::protocol::cluster::{Cluster, NodeId, Pair};
+use super::protocol::prefetch::prefetch;
 use super::protocol::{Detector, FaultEvent, PauseScope, Properties, Topology};
 use super::rng::RandomStreams;
 use crate::base::units::time::Time;
@@ -295,6 +296,9 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             // An event in the queue must wait if a fault or a periodic timer is due at the same time.
             // Events from the queue never change `next_time`.
             while let Some((now, event)) = self.state.next_before(next_time) {
+                if self.state.shortcuts.prefetches_nodes {
+                    self.prefetch_receivers();
+                }
                 if self.state.agenda.queue.has_more_at(now) {
                     self.handle_simultaneous(now, event, &mut reported, control)?;
                 } else {
@@ -317,6 +321,23 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 self.ring_timer_expired(node_index, timer);
             }
             self.report_progress(&mut reported, control)?;
+        }
+    }
+
+    /// Loads the receiver of the message after the next. That of the next is there by now, so what it points to can follow.
+    #[inline(always)]
+    fn prefetch_receivers(&self) {
+        let SimulationState { agenda, node_states, detectors, transit, .. } = &self.state;
+        if let Some(ScheduledEvent::Arrival { in_flight: InFlight { to, .. }, .. }) = agenda.queue.upcoming(1)
+        {
+            prefetch(&node_states[to.as_usize()]);
+            prefetch(&self.nodes[to.as_usize()]);
+            detectors[0].prefetch_table(*to);
+        }
+        if let Some(ScheduledEvent::Arrival { in_flight, .. }) = agenda.queue.upcoming(0)
+            && let Some(payload_id) = T::payload_of(&in_flight.message)
+        {
+            T::prefetch(&self.nodes[in_flight.to.as_usize()], transit.payloads.get(payload_id));
         }
     }
 

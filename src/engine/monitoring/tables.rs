@@ -13,6 +13,7 @@ use row::{HistoryRow, Received};
 use super::{FailureDetector, HeartbeatTimestamp, IndexPair, NOT_RECOVERING, Recovery, WatchedSubject};
 use crate::base::units::time::Time;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
+use crate::engine::protocol::prefetch::prefetch;
 use crate::engine::protocol::{Detector, HeartbeatArrival, Opinion};
 
 /// The tables of all members, by [`NodeIndex`].
@@ -119,6 +120,13 @@ impl<D: Detector> FailureDetector<D> {
     /// Bytes for each entry of a table.
     pub(crate) fn bytes_per_entry(detector: &D) -> usize {
         HistoryRow::<D::History>::bytes_per_entry(detector.has_fixed_timeout())
+    }
+
+    #[inline(always)]
+    pub(crate) fn prefetch_table(&self, observer: NodeIndex) {
+        if let Some(table) = self.tables.tables.get(observer.as_usize()) {
+            prefetch(table);
+        }
     }
 
     /// A member starts to watch all others. Returns when to check its table.

@@ -24,8 +24,11 @@ const GROUPS_OF_STRATUM: usize = 8;
 /// Where faults differ, a group is at most a third as large as all groups with longer faults together.
 const GROWTH: usize = 3;
 
-/// Room for a usual sample in a table of two bytes for each entry, without an allocation: a few cache lines.
-pub(crate) type Entries = SmallVec<[u16; 112]>;
+/// A sample for thousands of nodes has up to about this many entries.
+const USUAL_ENTRIES: usize = 112;
+
+/// A word for each entry. Those of a usual sample need no allocation, so they are loaded together with their node.
+pub(crate) type Entries = SmallVec<[u16; USUAL_ENTRIES]>;
 
 /// The followed members. Each has an entry in the tables.
 #[derive(Debug, Default)]

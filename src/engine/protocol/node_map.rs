@@ -3,6 +3,7 @@
 use rustc_hash::FxHashMap;
 
 use super::cluster::NodeId;
+use super::prefetch::prefetch;
 
 /// A hash map becomes a table when it has this many entries, and they fill this part of the table.
 const MIN_ENTRIES: usize = 32;
@@ -50,6 +51,15 @@ impl<V> NodeMap<V> {
         match self {
             NodeMap::Sparse { map, .. } => map.get(&node),
             NodeMap::Table { slots, .. } => slots.get(node.index())?.as_ref(),
+        }
+    }
+
+    #[inline]
+    pub(crate) fn prefetch(&self, node: NodeId) {
+        if let NodeMap::Table { slots, .. } = self
+            && let Some(slot) = slots.get(node.index())
+        {
+            prefetch(slot);
         }
     }
 

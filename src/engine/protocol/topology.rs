@@ -134,6 +134,9 @@ pub(crate) trait Topology: Sync {
         self.sends_on_timer(timer)
     }
 
+    /// This node will soon receive this payload. A topology can [`prefetch`](super::prefetch::prefetch) what it will read then.
+    fn prefetch(_node: &Self::Node, _payload: &[Self::PayloadItem]) {}
+
     // The fast path, which is optional. It needs [`Properties::has_exchanges`].
 
     /// Describes what `on_timer` and `on_message` will do for this timer in each round, and adds the receivers in the

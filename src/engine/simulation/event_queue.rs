@@ -201,6 +201,13 @@ impl<E: Copy> Queue<E> {
         self.next_opened_time() == Some(time)
     }
 
+    /// The event that will probably be removed after so many others. Ignores events scheduled since the last one was removed.
+    #[inline(always)]
+    pub(crate) fn upcoming(&self, after: usize) -> Option<&E> {
+        let index = self.order.get(self.cursor + after)? & !u64::MAX.wrapping_shl(self.index_bits);
+        Some(&self.opened[index as usize].event)
+    }
+
     /// Whether no event is waiting.
     #[cfg(test)]
     fn is_empty(&self) -> bool {

@@ -127,7 +127,9 @@ pub(super) struct Shortcuts<'a> {
     /// Whether any detector can have notifications.
     pub(super) can_have_notifications: bool,
     /// Whether the detectors need more memory than the processor caches.
-    prefetches: bool,
+    prefetches_pairs: bool,
+    /// The same for nodes that receive messages in random order.
+    pub(super) prefetches_nodes: bool,
 }
 
 /// When a member sends its heartbeats in each interval.
@@ -137,6 +139,8 @@ fn random_phase(member: NodeId, interval: Span, random_streams: RandomStreams) -
 
 /// Loading state into the cache before it is needed does not pay if there is less than this.
 const CACHE_BYTES: usize = 1 << 20;
+/// A node of gossip or SWIM needs about a kilobyte, and the cache of one core has about a megabyte.
+const NODES_IN_CACHE: u32 = 1000;
 
 /// Lets detectors schedule their next check.
 pub(super) struct Scheduler<'s, T: Topology> {
@@ -209,7 +213,8 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
                 delivers_directly: setup.event_filter.is_none(),
                 can_have_notifications: setup.restart.is_some()
                     || detectors.iter().any(FailureDetector::can_notify),
-                prefetches: pairs * FailureDetector::<D>::BYTES_PER_PAIR > CACHE_BYTES,
+                prefetches_pairs: pairs * FailureDetector::<D>::BYTES_PER_PAIR > CACHE_BYTES,
+                prefetches_nodes: properties.relays_heartbeats && setup.cluster.members > NODES_IN_CACHE,
             },
             detectors,
             properties,
@@ -358,7 +363,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     pub(super) fn next_before(&mut self, limit: Time) -> Option<(Time, EventOf<T>)> {
         let SimulationState { agenda, detectors, node_order, shortcuts, .. } = self;
         agenda.queue.pop_before(limit, |event| match *event {
-            _ if !shortcuts.prefetches => (),
+            _ if !shortcuts.prefetches_pairs => (),
             ScheduledEvent::Arrival { in_flight: InFlight { from, to, .. }, .. } => {
                 let indices = IndexPair { observer: to, subject: from };
                 detectors.iter().for_each(|detector| detector.prefetch(node_order, indices));

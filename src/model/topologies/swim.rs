@@ -197,6 +197,12 @@ impl Topology for Swim {
         }
     }
 
+    #[inline]
+    fn prefetch(state: &MemberState, updates: &[Update]) {
+        updates.iter().for_each(|update| state.records.prefetch_summary(update.member));
+        state.broadcasts.prefetch();
+    }
+
     fn start(&self, context: &mut impl Context<Self>) -> MemberState {
         let (me, now) = (context.me(), context.now());
         let members = context.cluster().members;

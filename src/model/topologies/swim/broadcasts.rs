@@ -7,6 +7,7 @@ use std::cmp::Reverse;
 use smallvec::SmallVec;
 
 use super::messages::Update;
+use crate::engine::protocol::prefetch::{CACHE_LINE, prefetch};
 use backlog::Backlog;
 
 /// The maximum number of updates in one message: about as many as memberlist fits into a packet of 1400 bytes.
@@ -15,6 +16,8 @@ pub(super) const MAX_UPDATES: usize = 32;
 const LONG_QUEUE: usize = 3 * MAX_UPDATES;
 /// A backlog of this length becomes a queue again. That is still sorted for the next message, so the order stays the same.
 const SHORT_BACKLOG: usize = 2 * MAX_UPDATES;
+
+const BROADCASTS_PER_LINE: usize = CACHE_LINE / size_of::<Broadcast>();
 
 /// The updates of one message.
 pub(super) type Updates = SmallVec<[Update; MAX_UPDATES]>;
@@ -43,6 +46,14 @@ impl BroadcastQueue {
     #[inline]
     pub(super) fn is_empty(&self) -> bool {
         self.queue.is_empty() && self.backlog.is_none()
+    }
+
+    #[inline]
+    pub(super) fn prefetch(&self) {
+        match &self.backlog {
+            Some(backlog) => prefetch::<Backlog>(backlog),
+            None => self.queue.iter().take(MAX_UPDATES).step_by(BROADCASTS_PER_LINE).for_each(prefetch),
+        }
     }
 
     pub(super) fn add(&mut self, update: Update) {

@@ -4,6 +4,7 @@
 //! the same incarnation, dead overrides suspect, and suspect overrides alive (Das, Gupta and Motivala 2002, section
 //! 4.2).
 
+use super::broadcasts::Updates;
 use super::messages::{MemberStatus, Update};
 use super::state::{Belief, MemberRecord, MemberState, Suspicion};
 use super::timing::SuspicionTimeoutRange;
@@ -21,14 +22,14 @@ impl Swim {
         payload_id: Option<PayloadId>,
     ) {
         let Some(payload_id) = payload_id else { return };
-        // One bit for each update. Without branches, the processor waits for all their cache misses at once.
-        let mut news = 0_u64;
-        for (position, update) in context.payload(payload_id).iter().enumerate() {
-            news |= u64::from(!state.records.is_old_news(update)) << position;
+        let mut news = Updates::new();
+        for update in context.payload(payload_id) {
+            if !state.records.is_old_news(update) {
+                state.records.prefetch_record(update.member);
+                news.push(*update);
+            }
         }
-        while news != 0 {
-            let update = context.payload(payload_id)[news.trailing_zeros() as usize];
-            news &= news - 1;
+        for &update in &news {
             match update.status {
                 MemberStatus::Alive => self.on_alive(state, context, update),
                 MemberStatus::Suspect => self.on_suspect(state, context, update, None),

@@ -7,6 +7,7 @@ use super::messages::{MemberStatus, Update};
 use super::state::{Belief, MemberRecord, Suspicion};
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::node_map::NodeMap;
+use crate::engine::protocol::prefetch::prefetch;
 
 /// Summaries are kept if this part of the members has a record. Then they need about as much memory as the records.
 const MEMBERS_PER_RECORD: u32 = 64;
@@ -81,6 +82,18 @@ impl Records {
     }
 
     #[inline]
+    pub(super) fn prefetch_summary(&self, member: NodeId) {
+        if let Some(summary) = self.summaries.get(member.index()) {
+            prefetch(summary);
+        }
+    }
+
+    #[inline]
+    pub(super) fn prefetch_record(&self, member: NodeId) {
+        self.records.prefetch(member);
+    }
+
+    #[inline]
     pub(super) fn status(&self, member: NodeId) -> MemberStatus {
         match self.summary(member).map(|summary| summary.0 % Summary::STAGES) {
             Some(Summary::ALIVE) => MemberStatus::Alive,
@@ -106,8 +119,7 @@ impl Records {
             MemberStatus::Suspect => Summary::CONFIRMED,
             MemberStatus::Dead | MemberStatus::Forgotten => Summary::DEAD,
         };
-        let known = self.summaries.get(update.member.index()).copied().unwrap_or(Summary::UNKNOWN);
-        (known != Summary::UNKNOWN) & (Summary::new(update.incarnation, stage) <= known)
+        self.summary(update.member).is_some_and(|known| Summary::new(update.incarnation, stage) <= known)
     }
 
     pub(super) fn insert(&mut self, member: NodeId, record: MemberRecord) {
