@@ -13,26 +13,25 @@ const QUICK_SIZES: usize = 2;
 const MAX_SECONDS: f64 = 300.0;
 
 /// The name in the table, and the changes to the scenario.
-const TOPOLOGIES: [(&str, &[&str]); 9] = [
+const TOPOLOGIES: [(&str, &[&str]); 8] = [
     ("centralized", &["topology.kind=centralized"]),
     ("pull", &["topology.kind=pull"]),
     ("pairs", &["topology.kind=pairs"]),
     ("peers", &["topology={kind='peers',observers=5}"]),
     ("hierarchical", &["topology.kind=hierarchical", "cluster={regions={a=1,b=1,c=1,d=1,e=1}}"]),
-    ("leader", &["topology={kind='leader',interval='1s',election_timeout=['10s','20s']}"]),
     ("swim", &["topology.kind=swim"]),
     ("gossip", &[]),
     ("gossip, all followed", &["topology.follow=all"]),
 ];
 
-/// Gossip as users run it.
-const LARGE_RUNS: [&str; 6] = [
-    "large.toml --nodes 1250",
-    "large.toml",
-    "large.toml --nodes 20000",
-    "large.toml --set detector.timeout=3s",
-    "large.toml --set detector.timeout=3s --nodes 1000",
-    "cassandra --nodes 3000",
+/// The runs that the speed of SWIM and gossip is judged by: the name, the changes, and the number of nodes.
+const LARGE_RUNS: [(&str, &[&str], u32); 6] = [
+    ("swim", &["topology.kind=swim"], 3_000),
+    ("swim", &["topology.kind=swim"], 5_000),
+    ("gossip", &[], 1_250),
+    ("gossip", &[], 5_000),
+    ("gossip", &[], 20_000),
+    ("gossip with a timeout of 3 s", &["detector.timeout=3s"], 5_000),
 ];
 
 pub fn compare(effort: Effort) -> Result<(), Failure> {
@@ -53,10 +52,10 @@ pub fn compare(effort: Effort) -> Result<(), Failure> {
         println!("| {name} |{}", (0..sizes.len()).map(cell).collect::<String>());
     }
     if !effort.quick {
-        println!("\n| hbsim run | seconds | MB |\n|---|---:|---:|");
-        for arguments in LARGE_RUNS {
-            let Measured { user_s, peak_bytes, .. } = run(&hbsim, &arguments.split(' ').collect::<Vec<_>>())?;
-            println!("| `{arguments}` | {user_s:.1} | {} |", peak_bytes / 1_000_000);
+        println!("\n| topology | nodes | seconds | MB |\n|---|---:|---:|---:|");
+        for (name, changes, nodes) in LARGE_RUNS {
+            let Measured { user_s, peak_bytes, .. } = run_topology(&hbsim, name, changes, nodes)?;
+            println!("| {name} | {nodes} | {user_s:.1} | {} |", peak_bytes / 1_000_000);
         }
     }
     Ok(())
@@ -71,10 +70,6 @@ fn run_topology(hbsim: &Path, name: &str, changes: &[&str], nodes: u32) -> Resul
     let (path, nodes) = (file.to_string_lossy(), nodes.to_string());
     let mut arguments = vec![&*path, "--nodes", &nodes];
     arguments.extend(changes.iter().flat_map(|change| ["--set", change]));
-    run(hbsim, &arguments)
-}
-
-fn run(hbsim: &Path, arguments: &[&str]) -> Result<Measured, Failure> {
     let options = ["--replications", "1", "--threads", "1", "--format", "json", "--quiet"];
     measured(Command::new(hbsim).current_dir(folder()).arg("run").args(arguments).args(options))
 }
