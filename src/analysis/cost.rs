@@ -4,6 +4,7 @@ mod detector;
 mod tables;
 #[cfg(test)]
 mod tests;
+mod updates;
 
 use crate::analysis::single_run::footprint_of;
 use crate::base::units::numbers::format_bytes;
@@ -32,6 +33,8 @@ pub(crate) struct RunCost {
     pub network_seconds: f64,
     /// The time that the detectors need for more than the events.
     pub detector_seconds: f64,
+    /// The time in which SWIM spreads the suspicions that the faults cause.
+    pub update_seconds: f64,
     /// Bytes of message payload that are read in one run.
     pub payload_bytes: f64,
     /// Bytes of memory that one run needs while it lasts.
@@ -111,6 +114,7 @@ impl RunCost {
             fast_path_saving: fast_path_saving(scenario, cost.messages),
             network_seconds: heartbeat_messages * copies.sent * copies.seconds_per_copy(),
             detector_seconds: detector_cost.seconds,
+            update_seconds: updates::update_seconds(scenario),
             payload_bytes: heartbeat_messages * copies.arriving * cost.payload_bytes,
             memory_bytes,
             pairs: detector_cost.pairs,
@@ -143,7 +147,8 @@ impl RunCost {
         let rounds = f64::from(replications.div_ceil(threads.max(1) as u32));
         let events = self.events * (1.0 - self.fast_path_saving) / EVENTS_PER_S;
         let network = self.network_seconds * (1.0 - self.fast_path_saving / FULL_SAVING);
-        (events + network + self.payload_bytes / PAYLOAD_BYTES_PER_S + self.detector_seconds) * rounds
+        let payloads = self.payload_bytes / PAYLOAD_BYTES_PER_S + self.update_seconds;
+        (events + network + payloads + self.detector_seconds) * rounds
     }
 
     /// How many runs fit into `memory` bytes at once; at least one.

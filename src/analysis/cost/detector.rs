@@ -136,6 +136,6 @@ fn can_miss_messages(scenario: &Scenario) -> bool {
 }
 
 /// What a protocol with its own failure detection remembers and reports of each node that it considers dead.
-const BYTES_PER_PROTOCOL_OPINION: f64 = 160.0;
+const BYTES_PER_PROTOCOL_OPINION: f64 = 64.0;
 /// The time in which a detector learns from a heartbeat, and calculates its next deadline.
 const SECONDS_TO_LEARN: f64 = 200e-9;

@@ -75,6 +75,22 @@ fn wrong_opinions_because_of_short_timeouts_in_gossip_are_estimated() {
 }
 
 #[test]
+fn the_time_for_the_updates_of_swim_grows_with_the_square_of_its_faults_and_members() {
+    let text = "duration = '10m'\ncluster.nodes = 3000\ntopology.kind = 'swim'";
+    let partition = "faults=[{kind='partition',isolate='random:10%',at='5m',for='30s'}]";
+    let seconds = |sets: &[&str]| RunCost::of(&scenario("swim", text, sets)).seconds(1, 1);
+    for (sets, expected) in [
+        (&[][..], 0.1..1.0),
+        (&["faults=[{kind='pause',nodes='each',mtbf='1m',for='100ms'}]"], 0.1..1.0),
+        (&["faults=[{kind='pause',nodes='each',mtbf='10m',for='3s'}]"], 30.0..90.0),
+        (&[partition], 10.0..40.0),
+        (&[partition, "cluster.nodes=1000"], 1.0..4.0),
+    ] {
+        assert!(expected.contains(&seconds(sets)), "{sets:?}: {} s", seconds(sets));
+    }
+}
+
+#[test]
 fn runs_that_need_too_much_are_rejected_with_the_estimate() {
     let small = "cluster = { nodes = 1000 }\ntopology = { kind = \"centralized\" }\n\
                  detector = { kind = \"timeout\", timeout = \"3s\" }";

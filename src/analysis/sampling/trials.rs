@@ -162,7 +162,8 @@ pub(super) struct Trials<'a> {
 impl<'a> Trials<'a> {
     pub(super) fn new(scenarios: Vec<&'a Scenario>, metric: Metric, control: &'a RunControl) -> Trials<'a> {
         let scenario = scenarios[0];
-        let cost = RunCost::of(scenario);
+        // A trial has faults of its own, and not those of the scenario.
+        let cost = RunCost { update_seconds: 0.0, ..RunCost::of(scenario) };
         let per_second = |cost: RunCost| cost.seconds(1, 1) / scenario.duration.seconds();
         let measured = scenario.warmup..scenario.duration;
         Trials {

@@ -1,0 +1,37 @@
+//! The time that SWIM needs for its updates. Each suspicion is told to all members, so with faults the cost is quadratic.
+//!
+//! The numbers were measured with 1000 to 5000 members.
+
+use crate::engine::protocol::Latency;
+use crate::model::faults::FaultConfig;
+use crate::model::scenario::Scenario;
+use crate::model::topologies::DetectionModel;
+
+/// The time in which one member learns and passes on that another is suspected, dead, and alive again.
+const SECONDS_PER_SUSPICION: f64 = 2.5e-6;
+/// A member that is cut off suspects about this many others, and is suspected itself.
+const SUSPICIONS_PER_CUT_OFF_MEMBER: f64 = 10.0;
+
+/// The time in one run. It is zero for other topologies.
+pub(super) fn update_seconds(scenario: &Scenario) -> f64 {
+    if !matches!(scenario.topology_model().detection, DetectionModel::Probes { .. }) {
+        return 0.0;
+    }
+    let suspicions: f64 = scenario.faults.iter().map(|fault| suspicions(scenario, fault)).sum();
+    suspicions * f64::from(scenario.cluster().members) * SECONDS_PER_SUSPICION
+}
+
+fn suspicions(scenario: &Scenario, fault: &FaultConfig) -> f64 {
+    // It begins and ends at each of its nodes.
+    let affected = fault.implementation().expected_events(&scenario.cluster(), scenario.duration) / 2.0;
+    let lengths = fault.disturbance_timing().and_then(|timing| timing.duration());
+    let outlasts_probe =
+        lengths.map_or(1.0, |lengths| lengths.tail(scenario.heartbeat_timing().interval.seconds()));
+    let each = match fault {
+        FaultConfig::Partition(_) => SUSPICIONS_PER_CUT_OFF_MEMBER,
+        FaultConfig::Pause(_) | FaultConfig::Crash(_) | FaultConfig::Hang(_) => 1.0,
+        // They are mostly too mild for a probe to fail.
+        _ => 0.0,
+    };
+    affected * outlasts_probe * each
+}
