@@ -5,7 +5,6 @@
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
 use crate::engine::protocol::Latency;
-use crate::model::detectors::DetectorKind;
 use crate::model::faults::{Failure, FaultConfig, Target};
 use crate::model::metrics::Statistic;
 use crate::model::scenario::Scenario;
@@ -82,9 +81,9 @@ impl FailureExperiment {
             (self.rounds(scenario), lasting_faults(scenario), scenario.time_scale());
         let expected = self.longer_by * (scale.longest_timeout + HEARTBEATS_TO_SPREAD * scale.gap);
         let (runs, rounds_per_run) = match self.statistic {
-            // A node that an action has killed would not be back for another crash. And `percentile` needs a whole warm-up to
-            // recover from one, with a result that depends on the phases of its run.
-            _ if scale.restart.is_none() || matches!(scenario.detector.kind, DetectorKind::Percentile(_)) => {
+            // A node that an action has killed would not be back for another crash. And a detector that recovers
+            // slowly would need a whole warm-up after each, with a result that depends on the phases of its run.
+            _ if scale.restart.is_none() || scenario.detector.kind.implementation().recovers_slowly() => {
                 (rounds.count.min(self.count), 1)
             }
             Statistic::Mean => (RUNS_FOR_MEAN, rounds.count.div_ceil(RUNS_FOR_MEAN)),

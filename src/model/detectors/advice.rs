@@ -53,6 +53,11 @@ pub(crate) trait Advice: DynDetector {
         false
     }
 
+    /// Whether one crash changes its timeout for about as long as it first needed to learn it.
+    fn recovers_slowly(&self) -> bool {
+        false
+    }
+
     /// How long it takes until its timeout has settled, if it learns.
     fn time_to_learn(&self, interval: Span) -> Span {
         /// From this many heartbeats, a standard deviation is known within a tenth.

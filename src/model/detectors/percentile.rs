@@ -171,6 +171,10 @@ impl Advice for Percentile {
         true
     }
 
+    fn recovers_slowly(&self) -> bool {
+        true
+    }
+
     fn time_to_learn(&self, _: Span) -> Span {
         let steps = |limit: Span, factor: f64| {
             libm::log(limit.seconds() / self.timeout.seconds()) / libm::log(factor)
