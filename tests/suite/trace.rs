@@ -85,6 +85,25 @@ fn options_select_a_time_and_nodes() {
 }
 
 #[test]
+fn a_probe_that_begins_while_the_output_is_blocked_leaves_when_the_pause_ends() {
+    let pause = "faults=[{kind='pause', scope='io', nodes='n0', at='20s', for='5s'}]";
+    let events = parse_lines(&trace(&[
+        "swim-lifeguard",
+        "--set",
+        pause,
+        "--of",
+        "n0",
+        "--from",
+        "20s",
+        "--until",
+        "26s",
+    ]));
+    let mut sent = events.iter().filter(|event| event["from"] == "n0" && event["step"] == "sent");
+    let first = sent.next().expect("n0 sends again");
+    assert_eq!((first["kind"].as_str(), first["t_s"].as_f64()), (Some("ping"), Some(25.0)));
+}
+
+#[test]
 fn a_trace_with_too_many_events_is_cut_with_a_note() {
     let trace = ["trace", TINY, "--max-events", "10"];
     let output = hbsim_ok(&trace);
