@@ -97,9 +97,12 @@ impl<V> NodeMap<V> {
                 previous
             }
             NodeMap::Table { slots, entries } => {
-                if slots.len() <= node.index() {
+                if slots.capacity() <= node.index() {
+                    // Doubling would waste too much in thousands of tables.
                     slots.reserve_exact(node.index() + 1 - slots.len() + slots.len() / SLOTS_PER_ENTRY);
-                    slots.resize_with(slots.capacity(), || None);
+                }
+                if slots.len() <= node.index() {
+                    slots.resize_with(node.index() + 1, || None);
                 }
                 let previous = slots[node.index()].replace(value);
                 *entries += usize::from(previous.is_none());

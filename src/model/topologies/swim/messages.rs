@@ -53,8 +53,9 @@ pub(super) enum MessageKind {
     TcpAck,
 }
 
-/// What one member reports to others about a member.
+/// What one member reports to others about a member. It has no padding, because millions can wait in queues.
 #[derive(Clone, Copy, PartialEq, Eq)]
+#[repr(Rust, packed(4))]
 pub(crate) struct Update {
     pub(super) member: NodeId,
     /// The member that found it out.
@@ -190,7 +191,7 @@ impl fmt::Debug for Message {
 
 impl fmt::Debug for Update {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Update { member, reported_by, status, incarnation } = self;
+        let Update { member, reported_by, status, incarnation } = *self;
         write!(f, "n{} {status:?} {incarnation} from n{}", member.0, reported_by.0)
     }
 }

@@ -583,7 +583,7 @@ fn the_size_of_a_message_depends_on_its_updates() {
     assert_eq!(node.config.extra_bytes(&ping.with_updates(payload_id, 2)), 2 * 12);
     assert_eq!(
         (size_of::<Message>(), size_of::<Update>()),
-        (16, 24),
+        (16, 20),
         "small, because there are many of them"
     );
 }

@@ -4,6 +4,7 @@
 //! updates of a block were sent equally often, so a message moves a few words instead of its updates.
 
 use std::cmp::Reverse;
+use std::num::NonZeroU32;
 
 use smallvec::SmallVec;
 
@@ -27,8 +28,8 @@ pub(super) struct Backlog {
     len: usize,
     /// The updates of each group, of which some may have been replaced since. Sorted: the last group is sent first.
     groups: Vec<(Group, u64)>,
-    /// Where the newest update about each member is.
-    positions: NodeMap<u32>,
+    /// Where the newest update about each member ends in `updates`. That is never 0, which halves the table.
+    ends: NodeMap<NonZeroU32>,
 }
 
 /// The updates of one block that were sent equally often. The highest group is sent first.
@@ -57,8 +58,9 @@ impl Backlog {
 
     pub(super) fn add(&mut self, update: Update, transmits: u32) {
         let position = self.updates.len();
-        if let Some(older) = self.positions.insert(update.member, position as u32) {
-            self.remove(older as usize / BLOCK, 1 << (older as usize % BLOCK));
+        if let Some(end) = self.ends.insert(update.member, NonZeroU32::MIN.saturating_add(position as u32)) {
+            let older = end.get() as usize - 1;
+            self.remove(older / BLOCK, 1 << (older % BLOCK));
         }
         let (block, bit) = (position / BLOCK, 1 << (position % BLOCK));
         self.updates.push(update);
