@@ -12,7 +12,7 @@ STYLES = [("true", "agrees", "o", "#0072b2"), ("false", "differs", "X", "#d55e00
 
 rows = list(csv.DictReader((HERE / "comparison.csv").read_text().splitlines()))
 figure, (times, shares) = pyplot.subplots(1, 2, figsize=(9, 4.5), layout="constrained")
-times.set(title="Detection time of a crash (mean or p99)", xscale="log", yscale="log")
+times.set(title="Time to detect or to heal (mean or p99)", xscale="log", yscale="log")
 shares.set(title="Trials with a false positive")
 for axes, formatter in ((times, StrMethodFormatter("{x:g} s")), (shares, PercentFormatter(1))):
     shown = [row for row in rows if row["metric"].startswith("share") == (axes is shares)]
