@@ -391,3 +391,10 @@ fn a_count_does_not_replace_the_rate_of_a_fault_that_the_runs_have_too_often_or_
         assert!((found / per_month - 1.0).abs() < 0.1, "{timing}: {found}");
     }
 }
+
+/// Its first level of bad luck counts only two false positives. They once gave 21 a month, and 0.9 with half the timeout.
+#[test]
+fn a_long_timeout_is_not_blamed_for_chance_losses_that_were_hardly_counted() {
+    let run = json("", "run cassandra --nodes 6 --in busy --set phi_convict_threshold=16");
+    assert!(number(&run[0]["false_positives_per_month_high"]) < 0.5, "{run}");
+}

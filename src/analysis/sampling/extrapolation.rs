@@ -183,12 +183,21 @@ impl<'a> Ladder<'a> {
             }) {
                 break;
             }
-            power = self.next_power(cpu_time, highest_share);
-            highest_share /= 2.0;
+            // A few false positives would leave the line at the worst luck, which can be far too flat. More are cheap here.
+            let is_repeated = count.is_some_and(|count| count > 0.0) && self.count() < ENOUGH_TO_COUNT;
+            if !is_repeated {
+                power = self.next_power(cpu_time, highest_share);
+                highest_share /= 2.0;
+            }
         }
         let nearest = self.levels.iter().find(|level| level.count() > 0.0);
         let with_faults = nearest.map_or(0.0, |level| level.with_faults / level.count());
         Ok(self.rate().map(|per_s| Extrapolated { per_s, with_faults }))
+    }
+
+    /// The false positives of all levels.
+    fn count(&self) -> f64 {
+        self.levels.iter().map(Level::count).sum()
     }
 
     /// Whether it is known how much bad luck causes false positives. A run without any says too little about the slope.
@@ -259,7 +268,7 @@ impl<'a> Ladder<'a> {
                 break;
             }
         }
-        let of_levels = Trend::of(&counts).filter(|_| lowest_rate.is_some());
+        let of_levels = Trend::of(&counts).filter(|_| self.count() >= ENOUGH_TO_COUNT);
         counts.push(self.with_worst_luck());
         let from_worst = Trend::of(&counts).expect("the worst luck has events");
         of_levels
