@@ -105,8 +105,18 @@ fn assert_causes_sum_to_totals(run: &RunRecord) {
 fn assert_each_false_positive_has_a_wrong_opinion(scenario: &Scenario, run: &RunRecord) {
     if scenario.topology.kind() != "lease" && scenario.warmup == Span::ZERO {
         let (false_positives, opinions) = (run.outcome.false_positives, run.outcome.wrong_opinions_total());
+        // Votes expire at an overloaded monitor, and count again when the next ones get through. So with a quorum, the same
+        // wrong opinions can cause several false positives.
+        let has_late_votes = run.traffic.wait_times.is_some()
+            && scenario.topology.kind() != "leader"
+            && run
+                .traffic
+                .kinds
+                .iter()
+                .zip(&run.traffic.sent)
+                .any(|(kind, sent)| *kind == "vote" && *sent > 0);
         assert!(
-            false_positives <= opinions,
+            false_positives <= opinions || has_late_votes && opinions > 0,
             "{false_positives} false positives, but {opinions} wrong opinions"
         );
     }
