@@ -5,6 +5,7 @@ use crate::base::units::numbers::{counted, format_number, format_seconds, short_
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
 use crate::engine::monitoring::CheckSchedule;
+use crate::engine::protocol::Authority;
 use crate::model::detectors::DetectorKind;
 use crate::model::scenario::Scenario;
 use crate::model::topologies::DetectionModel;
@@ -56,15 +57,17 @@ pub(super) fn evidence_text(scenario: &Scenario) -> String {
 
 fn rule_text(scenario: &Scenario) -> String {
     let range = |min: Span, max: Span| range_text([min, max].map(|end| short_duration(end.seconds())));
+    let is_by_majority = scenario.topology_properties().authority == Authority::Majority;
+    let by_majority = if is_by_majority { " if most nodes agree" } else { "" };
     let agreement = match scenario.topology_model().detection {
         DetectionModel::ElectionTimeout { min, max, .. } => {
             return format!("A follower starts an election after {} of silence", range(min, max));
         }
         DetectionModel::Probes { suspicion_timeout: MinMax { min, max }, .. } => {
-            return format!("A suspected node is declared dead after {}", range(min, max));
+            return format!("A suspected node is declared dead after {}{by_majority}", range(min, max));
         }
         DetectionModel::Observers { quorum: quorum @ 2.., .. } => format!(" if {quorum} observers agree"),
-        _ => String::new(),
+        _ => by_majority.to_owned(),
     };
     let mut when = match &scenario.detector.kind {
         _ if scenario.detector.is_disabled() => "by the protocol".to_owned(),

@@ -20,8 +20,8 @@ use crate::base::units::range::TimeRange;
 use crate::base::units::time::Time;
 use crate::engine::event_log::{Event, EventFilter, RecordedEvents};
 use crate::engine::outcome::run_outcome::Outcome;
+use crate::engine::protocol::Opinion;
 use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Authority, Opinion};
 use crate::model::scenario::Scenario;
 
 /// The maximum number of observers per lane.
@@ -277,7 +277,7 @@ impl<'a> Timeline<'a> {
     /// What observers think of a node. Where a protocol decides, the opinion of one observer is only a suspicion.
     fn opinions(&self, node: NodeId, window: TimeRange) -> impl Iterator<Item = OpinionPeriod> {
         let NodeHistories { problems, opinions, verdicts, .. } = &self.histories;
-        let each_decides = self.scenario.topology_properties().authority == Authority::FirstObserver;
+        let each_decides = self.scenario.topology_properties().authority.counts_opinions();
         let crashes = problems
             .iter()
             .filter(|fault| fault.value.node == node && fault.value.condition == NodeCondition::Crashed);

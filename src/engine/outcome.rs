@@ -60,11 +60,11 @@ impl SilenceEvidence {
 #[derive(Clone, Debug, Default)]
 struct SubjectOpinions {
     by_observer: NodeMap<LastOpinion>,
-    /// The observers whose verdicts mark the subject down. With [`Authority::FirstObserver`], these are
+    /// The observers whose verdicts mark the subject down. Unless the protocol has the [`Authority`], these are
     /// all that consider it dead.
     declared_by: NodeMap<()>,
     /// Since when the subject has been marked down without a break.
-    declared_since: Time,
+    marked_down_since: Option<Time>,
     /// Since when the subject has been marked down although it is up.
     falsely_down_since: Option<Time>,
     /// How often that has happened.
@@ -149,10 +149,11 @@ impl Scorer {
         let (counted_nodes, pairs) = (properties.subjects(cluster), properties.counted_pairs(cluster));
         // Whether observers watch individual nodes with a detector.
         let watched = matches!(properties.watches, Watches::Groups(_) | Watches::Some(_));
-        let members_only = cluster.members == cluster.nodes();
+        // There cannot be two majorities.
+        let can_split = cluster.members == cluster.nodes() && properties.authority != Authority::Majority;
         let outcome = Outcome {
             unmonitored_nanos: watched.then_some(0),
-            split_brain_nanos: members_only.then_some(0),
+            split_brain_nanos: can_split.then_some(0),
             ..Outcome::default()
         };
         Scorer {
@@ -234,7 +235,7 @@ impl Scorer {
         if let Some(opinions) = self.subjects.get_mut(pair.subject) {
             opinions.by_observer.remove(pair.observer);
         }
-        if self.authority == Authority::FirstObserver {
+        if self.authority.counts_opinions() {
             self.end_verdict(pair, now);
         }
     }

@@ -7,6 +7,7 @@ use super::{MinMeanMax, latency_range, may_restart_within};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
 use crate::engine::network::Transport;
+use crate::engine::protocol::Authority;
 use crate::model::faults::FaultConfig;
 use crate::model::metrics::DetectedBy;
 use crate::model::scenario::Scenario;
@@ -56,7 +57,9 @@ fn obstacle(scenario: &Scenario, latest: f64) -> Option<String> {
     let network = &scenario.network;
     let changes_messages =
         |fault: &&FaultConfig| !fault.is_crash() || fault.crash_profile().refuses_connections;
-    if network.can_lose_messages() {
+    if scenario.topology_properties().authority == Authority::Majority {
+        Some("the time until most members know is random".to_owned())
+    } else if network.can_lose_messages() {
         Some("with packet loss, a node may be suspected before it crashes".to_owned())
     } else if 2.0 * latency_range(scenario).max > scenario.heartbeat_timing().interval.seconds() {
         Some(

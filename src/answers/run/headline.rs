@@ -6,6 +6,7 @@ use crate::answers::long_term::{caveats, rate_sentence};
 use crate::base::units::numbers::{counted, format_number, how_often, percent, short_duration, short_number};
 use crate::base::units::time::Time;
 use crate::engine::outcome::run_outcome::{CrashOutcome, CrashRecord};
+use crate::engine::protocol::Authority;
 use crate::engine::protocol::FaultEvent;
 use crate::engine::rng::RandomStreams;
 use crate::model::faults::{FaultConfig, plan_all};
@@ -209,10 +210,16 @@ impl RunReport<'_> {
             [Metric::DetectionFirstMean, Metric::DetectionAllMean].map(|metric| self.value(metric));
         let (first, all) = (first?, all?);
         let start = format!("The first node detects a crash after {} on average", short_duration(first));
-        (self.total(Metric::Undetected) == 0.0 && first < all).then(|| match all.is_finite() {
-            true => format!("{start}, the last one {} later.", short_duration(all - first)),
-            false => format!("{start}. Some crashes never become known to all nodes."),
+        (self.total(Metric::Undetected) == 0.0 && first < all && !self.is_by_majority()).then(|| {
+            match all.is_finite() {
+                true => format!("{start}, the last one {} later.", short_duration(all - first)),
+                false => format!("{start}. Some crashes never become known to all nodes."),
+            }
         })
+    }
+
+    fn is_by_majority(&self) -> bool {
+        self.scenario.topology_properties().authority == Authority::Majority
     }
 
     fn false_positive_sentence(&self) -> String {
@@ -226,6 +233,8 @@ impl RunReport<'_> {
             };
         }
         let cause = match self.main_cause() {
+            // Most wrong opinions stay those of a few nodes, so their cause says little.
+            _ if self.is_by_majority() => String::new(),
             Some((cause, 1.0)) => format!(", because of {cause}"),
             Some((cause, _)) => format!(", mostly because of {cause}"),
             None => ", for several reasons".to_owned(),

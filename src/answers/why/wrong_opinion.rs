@@ -38,13 +38,17 @@ pub(super) fn explain_wrong_opinion(
     let is_verdict = |period: &Period| {
         matches!(period.event, Event::DeclaredDead(_)) && period.from <= end && start <= period.until
     };
-    let is_false_positive = context.scenario.topology_properties().authority == Authority::FirstObserver
-        || context.periods.iter().any(is_verdict);
+    let authority = context.scenario.topology_properties().authority;
+    let is_false_positive = authority == Authority::FirstObserver || context.periods.iter().any(is_verdict);
+    let effect = match authority {
+        _ if is_false_positive => "",
+        Authority::Majority => " That is only a false positive if most nodes agreed.",
+        _ => " The cluster did not act on this opinion.",
+    };
     let answer = format!(
-        "{observer} wrongly considered {subject} dead for {}, because {}.{}",
+        "{observer} wrongly considered {subject} dead for {}, because {}.{effect}",
         if end > start { format_duration(end - start) } else { "a moment".to_owned() },
         cause_text(cause, &observer, &subject),
-        if is_false_positive { "" } else { " The cluster did not act on this opinion." },
     );
     let title = format!(
         "{}: wrong opinion {} of {total}, from {} to {}. {ending}",

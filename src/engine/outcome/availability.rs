@@ -3,6 +3,7 @@
 use super::Scorer;
 use crate::base::units::time::Time;
 use crate::engine::outcome::history::Status;
+use crate::engine::protocol::Authority;
 use crate::engine::protocol::cluster::{NodeId, Pair};
 
 /// A split brain: nodes that are up have marked each other down.
@@ -19,13 +20,31 @@ impl Scorer {
     pub(crate) fn declare_dead(&mut self, pair: Pair, now: Time) {
         self.declaring_observers.insert(pair.observer, ());
         let opinions = self.subjects.get_or_default(pair.subject);
-        let is_first = opinions.declared_by.is_empty();
         if opinions.declared_by.insert(pair.observer, ()).is_none() && self.is_mutual(pair) {
             self.add_split_brain_time(now);
             self.split_brain.pairs += 1;
         }
-        if is_first {
-            self.mark_down(pair.subject, now);
+        self.follow_verdicts(pair.subject, now);
+    }
+
+    /// Marks a subject down if it has enough verdicts now, or up if it no longer has.
+    fn follow_verdicts(&mut self, subject: NodeId, now: Time) {
+        let Some(opinions) = self.subjects.get(subject) else { return };
+        let needed = match self.authority {
+            Authority::Majority => (self.subjects_up - u32::from(!self.down[subject.index()])) / 2 + 1,
+            Authority::FirstObserver | Authority::Protocol => 1,
+        };
+        match (opinions.declared_by.len() >= needed as usize, opinions.marked_down_since) {
+            (true, None) => self.mark_down(subject, now),
+            (false, Some(_)) => self.mark_up(subject, now),
+            _ => (),
+        }
+    }
+
+    /// A member has crashed or restarted, which changes how many are a majority.
+    pub(super) fn recount_majorities(&mut self, now: Time) {
+        if self.authority == Authority::Majority {
+            self.subjects.nodes().into_iter().for_each(|subject| self.follow_verdicts(subject, now));
         }
     }
 
@@ -41,9 +60,7 @@ impl Scorer {
     pub(super) fn end_verdict(&mut self, pair: Pair, now: Time) {
         let Some(opinions) = self.subjects.get_mut(pair.subject) else { return };
         let had_declared = opinions.declared_by.remove(pair.observer).is_some();
-        if opinions.declared_by.is_empty() {
-            self.mark_up(pair.subject, now);
-        }
+        self.follow_verdicts(pair.subject, now);
         if had_declared && self.is_mutual(pair) {
             self.add_split_brain_time(now);
             self.split_brain.pairs -= 1;
@@ -84,12 +101,8 @@ impl Scorer {
     /// Verdicts by crashed observers end.
     pub(super) fn drop_verdicts_of_crashed(&mut self, now: Time) {
         for subject in self.subjects.nodes() {
-            let opinions = self.subjects.get_or_default(subject);
-            let was_down = !opinions.declared_by.is_empty();
-            opinions.drop_verdicts_of(&self.down);
-            if was_down && opinions.declared_by.is_empty() {
-                self.mark_up(subject, now);
-            }
+            self.subjects.get_or_default(subject).drop_verdicts_of(&self.down);
+            self.follow_verdicts(subject, now);
         }
     }
 
@@ -98,7 +111,7 @@ impl Scorer {
         self.record(subject, Status::MarkedDown, true, now);
         self.add_verdict(subject);
         let opinions = self.subjects.get_or_default(subject);
-        opinions.declared_since = now;
+        opinions.marked_down_since = Some(now);
         if let Some(crash) = self.open_crashes.get_mut(&subject) {
             crash.marked_down(now);
         } else if !self.down[subject.index()] {
@@ -116,10 +129,15 @@ impl Scorer {
 
     /// Whether the cluster has marked a node down.
     pub(crate) fn is_marked_down(&self, node: NodeId) -> bool {
-        self.subjects.get(node).is_some_and(|opinions| !opinions.declared_by.is_empty())
+        self.marked_down_since(node).is_some()
+    }
+
+    pub(super) fn marked_down_since(&self, node: NodeId) -> Option<Time> {
+        self.subjects.get(node)?.marked_down_since
     }
 
     fn mark_up(&mut self, subject: NodeId, now: Time) {
+        self.subjects.get_or_default(subject).marked_down_since = None;
         self.record(subject, Status::MarkedDown, false, now);
         if let Some(crash) = self.open_crashes.get_mut(&subject) {
             crash.marked_up(now);

@@ -67,6 +67,7 @@ impl Scorer {
         self.add_time_until(now);
         self.leave_split_brain(node, now);
         self.down[node.index()] = true;
+        self.subjects_up -= u32::from(self.counts(node));
         self.pairs_up -= pairs + self.watched_pairs_of(node);
         if let Some(leaders) = &mut self.leaders {
             leaders.node_crashed(node, now);
@@ -84,9 +85,9 @@ impl Scorer {
         if !self.counts(node) {
             return;
         }
-        self.subjects_up -= 1;
         self.unwatched_up -= u32::from(self.is_unwatched(node));
         self.node_failed(node, now);
+        self.recount_majorities(now);
     }
 
     /// A node crashes or begins to hang. If it hangs already, that failure continues.
@@ -136,6 +137,7 @@ impl Scorer {
         self.subjects_up += 1;
         self.unwatched_up += u32::from(self.is_unwatched(node));
         self.node_recovered(node, observers, now);
+        self.recount_majorities(now);
     }
 
     /// A node works again, after a crash or a hang.
@@ -156,7 +158,7 @@ impl Scorer {
             }
         }
         if let Some(opinions) =
-            self.subjects.get_mut(node).filter(|opinions| !opinions.declared_by.is_empty())
+            self.subjects.get_mut(node).filter(|opinions| opinions.marked_down_since.is_some())
         {
             opinions.falsely_down_since = Some(now);
         }
@@ -192,11 +194,6 @@ impl Scorer {
         {
             crash.forgotten.entry(pair.observer).or_insert(detection);
         }
-    }
-
-    fn marked_down_since(&self, node: NodeId) -> Option<Time> {
-        let opinions = self.subjects.get(node)?;
-        (!opinions.declared_by.is_empty()).then_some(opinions.declared_since)
     }
 
     fn considered_dead_since(&self, Pair { observer, subject }: Pair) -> Option<Time> {
@@ -246,7 +243,7 @@ impl Scorer {
         (crash.first_detected, crash.majority_detected, crash.all_detected) = (first, majority, all);
         crash.declared = match self.authority {
             Authority::FirstObserver => first,
-            Authority::Protocol => {
+            Authority::Majority | Authority::Protocol => {
                 crash.declared.or(self.marked_down_since(crash.node)).map(not_before_crash)
             }
         };

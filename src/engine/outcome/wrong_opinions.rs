@@ -3,7 +3,6 @@
 use super::{Scorer, SilenceEvidence};
 use crate::base::units::time::{Span, Time};
 use crate::engine::outcome::run_outcome::{Cause, MAX_WRONG_OPINIONS, WrongOpinion, WrongOpinionEnd};
-use crate::engine::protocol::Authority;
 use crate::engine::protocol::cluster::{NodeId, Pair};
 
 /// The opinion of an observer that has once considered a subject dead. A partition of a large cluster causes millions.
@@ -89,7 +88,7 @@ impl Scorer {
             }
         };
         self.subjects.get_or_default(pair.subject).by_observer.insert(pair.observer, opinion);
-        if self.authority == Authority::FirstObserver {
+        if self.authority.counts_opinions() {
             self.declare_dead(pair, now);
         }
     }
@@ -120,7 +119,7 @@ impl Scorer {
         let before = std::mem::replace(opinion, LastOpinion::Trusted { since: now });
         self.withdraw_detection(pair, detected);
         self.count_if_wrong(pair, before, now, WrongOpinionEnd::Corrected);
-        if self.authority == Authority::FirstObserver {
+        if self.authority.counts_opinions() {
             self.end_verdict(pair, now);
         }
     }

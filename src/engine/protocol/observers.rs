@@ -34,8 +34,17 @@ pub enum Authority {
     /// The first observer that considers it dead.
     #[default]
     FirstObserver,
+    /// More than half of the other living members. Only the results know that: the members send no votes.
+    Majority,
     /// The node that the protocol appoints; it calls `Context::declare_dead`.
     Protocol,
+}
+
+impl Authority {
+    /// Whether each opinion that a node is dead counts, without a step of the protocol.
+    pub(crate) fn counts_opinions(self) -> bool {
+        self != Authority::Protocol
+    }
 }
 
 impl Watches {

@@ -16,6 +16,7 @@ use counters::Counters;
 use digests::EntryCount;
 use partners::{Partners, Seeds};
 
+use super::shared::verdict_by::VerdictBy;
 use super::{
     Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel,
     TopologyReadContext, TrafficPattern, WaitsFor,
@@ -40,6 +41,8 @@ crate::table! {
         seeds: u32 = default(0),
         /// Which nodes are no longer contacted.
         avoid: ExcludedPartners = default(ExcludedPartners::Nobody),
+        /// When a node counts as dead for the cluster: when any node considers it dead, or when most living ones do. It changes no message.
+        verdict_by: VerdictBy = default(VerdictBy::First),
         /// Whose heartbeat counters are simulated: those of all nodes, or of those that crash and a sample of the others.
         follow: Follow = optional::<Follow>().or("`\"all\"` up to 1000 nodes, otherwise `\"sample\"`")
             => follow.unwrap_or(Follow::default_for(context.members)),
@@ -228,6 +231,7 @@ impl Topology for Gossip {
             watches: Watches::AllMembers,
             reacts_to_verdicts: self.avoid == ExcludedPartners::Dead,
             polls_subjects: self.exchange == ExchangeMode::Pull,
+            authority: self.verdict_by.authority(),
             relays_heartbeats: true,
             follows_sample: self.follow == Follow::Sample,
             // At a fixed rate, jitter only shifts the rounds.

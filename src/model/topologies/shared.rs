@@ -5,3 +5,4 @@ pub(super) mod heartbeat_schedule;
 pub(super) mod monitors;
 pub(super) mod probes;
 pub(super) mod quorum;
+pub(super) mod verdict_by;

@@ -27,6 +27,7 @@ mod timing;
 
 use serde::{Deserialize, Serialize};
 
+use super::shared::verdict_by::VerdictBy;
 use super::{
     Cost, DetectionModel, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel, TopologyReadContext,
     TrafficPattern,
@@ -79,6 +80,8 @@ crate::table! {
         /// The first retransmission timeout of these pings.
         tcp_fallback_rto: Option<Span> = default(DEFAULT_RTO).above(0).needs("tcp_fallback")
             => tcp_fallback.then_some(tcp_fallback_rto),
+        /// When a node counts as dead for the cluster: when any node considers it dead, or when most living ones do. It changes no message.
+        verdict_by: VerdictBy = default(VerdictBy::First),
         /// The number of members.
         #[serde(skip)]
         members: u32 => context.members.unwrap_or(1),
@@ -151,6 +154,7 @@ impl Topology for Swim {
             watches: Watches::Nobody,
             reacts_to_verdicts: true,
             polls_subjects: true,
+            authority: self.verdict_by.authority(),
             relays_heartbeats: true,
             relays_opinions: true,
             ..self.heartbeat_schedule.properties()

@@ -95,6 +95,7 @@ const SETTINGS: &[&str] = &[
     "topology.seeds = 2",
     "topology.avoid = <'nobody'|'dead'>",
     "topology.follow = <'all'|'sample'>",
+    "topology.verdict_by = <'first'|'majority'|'majority'>",
     "topology.indirect_probes = <0|1>",
     "topology.order = <'shuffled'|'random'>",
     "topology.gossip_interval = <'0s'|'500ms'>",

@@ -27,6 +27,7 @@ fn config(members: u32) -> Swim {
         reconnect_interval: Span::ZERO,
         tcp_fallback: false,
         tcp_fallback_rto: None,
+        verdict_by: VerdictBy::First,
         members,
         shuffle: Shuffle::of(members - 1),
     }
