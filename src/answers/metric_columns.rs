@@ -198,6 +198,11 @@ impl CsvColumns {
         for (column, cell) in self.0.iter_mut().zip(row) {
             column.has_value |= !cell.is_empty();
         }
+        // Without a rate, tables show the false positives per run. In the row of a single run, that is their number.
+        let rate = self.position(Metric::FalsePositivesPerNodeDay.name());
+        if rate.is_some_and(|rate| row[rate].is_empty()) && self.position("replications").is_some() {
+            self.include(Metric::FalsePositivesPerRun.name());
+        }
         for (column, count) in CONDITIONAL_COLUMNS {
             if self.position(count.name()).is_some_and(|position| row[position] != "0") {
                 self.include(column.name());

@@ -575,10 +575,13 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
     /// The result for each detector.
     fn finish(self) -> Vec<EngineOutput> {
         let mut state = self.state;
-        for node_state in &state.node_states {
+        for (node_index, node_state) in (0..).map(NodeIndex).zip(&state.node_states) {
             let traffic = &mut state.counters.traffic;
             traffic.handled_messages += node_state.message_count;
-            traffic.busiest_node_messages = traffic.busiest_node_messages.max(node_state.message_count);
+            if node_state.message_count > traffic.busiest_node_messages {
+                traffic.busiest_node = Some(state.node_order.node_at(node_index));
+                traffic.busiest_node_messages = node_state.message_count;
+            }
         }
         state.counters.traffic.busiest_second_messages = u64::from(state.counters.peak_load.peak);
         let counted_messages = state.counted_messages();

@@ -3,6 +3,7 @@
 use crate::base::units::time::Time;
 use crate::engine::network::receive_queue::WaitTimes;
 use crate::engine::outcome::digest::Digest;
+use crate::engine::protocol::cluster::NodeId;
 
 /// What happened to the messages of a run, by kind.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
@@ -26,7 +27,9 @@ pub struct MessageCounts {
     pub bytes: u64,
     /// Messages sent in each simulated second, by kind; empty if not requested.
     pub by_second: Vec<Vec<u64>>,
-    /// Messages sent and received by the node with the most.
+    /// The node that has sent and received the most messages.
+    pub busiest_node: Option<NodeId>,
+    /// Messages sent and received by that node.
     pub busiest_node_messages: u64,
     /// Messages sent and received by all nodes.
     pub handled_messages: u64,

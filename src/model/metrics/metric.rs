@@ -184,6 +184,8 @@ metrics! {
     MessagesPeakPerSecond "messages_peak_per_s" =>
         always(Mean(|run| Some(run.traffic.busiest_second_messages as f64))),
     BytesPerSecond "bytes_per_s" => always(Ratio(|run| (run.traffic.bytes as f64, run.counted_s))),
+    BusiestNodeMessagesPerSecond "busiest_node_messages_per_s" =>
+        always(Ratio(|run| (run.traffic.busiest_node_messages as f64, run.counted_s))),
     LoadImbalance "load_imbalance" => always(Mean(|run| run.load_imbalance())),
     FollowedNodes "followed_nodes" =>
         always(Mean(|run| Some(run.outcome.sample?.followed.into()))).only_if(|run| run.outcome.sample.is_some()),
