@@ -5,10 +5,12 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 
 use super::list_presets;
-use crate::base::config::{Assignment, Document, InputFile, InputFiles, ValueKind, closest_match};
+use crate::base::config::{Assignment, Document, InputFile, InputFiles, closest_match};
 use crate::base::error::{Error, printable};
 use crate::model::scenario::built_in::{self, BuiltIn};
-use crate::model::scenario::{Scenario, cluster_size_setting, use_conditions_file};
+use crate::model::scenario::{
+    Scenario, cluster_size_setting, full_path, remove_empty_tables, use_conditions_file,
+};
 use crate::model::sweep::Sweep;
 
 /// The text of a scenario, and the changes to it. It is checked when a request is answered.
@@ -85,7 +87,10 @@ impl ScenarioInput {
             use_conditions_file(&mut document, conditions.name(), conditions.text()?)?;
         }
         for set in &self.set {
-            document.set_value(&format!("--set {set}"), &set.key, &set.value)?;
+            let source = format!("--set {set}");
+            let path =
+                full_path(&document, &set.key).map_err(|reason| Error::in_argument(&source, reason))?;
+            document.set_value(&source, &path, &set.value)?;
         }
         for (key, number) in [("seed", self.seed), ("replications", self.replications.map(u64::from))] {
             if let Some(number) = number {
@@ -96,10 +101,7 @@ impl ScenarioInput {
             let (path, value) = cluster_size_setting(&document, nodes)?;
             document.set_value(&format!("--nodes {nodes}"), path, &value)?;
         }
-        let sweep = document.root().get(&["sweep".to_owned()]);
-        if sweep.is_some_and(|sweep| matches!(&sweep.kind, ValueKind::Table(keys) if keys.is_empty())) {
-            document.remove("sweep");
-        }
+        remove_empty_tables(&mut document);
         Ok(document)
     }
 

@@ -10,7 +10,7 @@ use crate::base::config::Assignment;
 use crate::base::error::Error;
 use crate::base::units::time::Span;
 use crate::model::metrics::RunRecord;
-use crate::model::scenario::{Scenario, built_in};
+use crate::model::scenario::{Scenario, built_in, full_path};
 
 pub(super) struct TuneCommand {
     input: ScenarioInput,
@@ -34,10 +34,16 @@ impl TuneCommand {
             // Unlike with --in, latency and packet loss that the scenario states itself stay.
             document.set("conditions=zone")?;
         }
+        let in_full = |short: &Assignment| {
+            Ok(Assignment::new(&full_path(&document, &short.key).map_err(Error::invalid)?, &short.value))
+        };
+        let [sets, over] =
+            [&input.set[..], over].map(|all| all.iter().map(in_full).collect::<Result<Vec<_>, Error>>());
+        let (sets, over) = (sets?, over?);
         let mut all = Settings::of(document, files)?;
-        input.set.iter().for_each(|set| all.follow(&set.key));
+        sets.iter().for_each(|set| all.follow(&set.key));
         let mut settings = all.clone();
-        let kept = input.set.iter().filter(|set| settings.keep(&set.key)).count();
+        let kept = sets.iter().filter(|set| settings.keep(&set.key)).count();
         over.iter().try_for_each(|choice| settings.restrict(choice))?;
         input.files = scenario.files;
         let unrestricted = (kept > 0 && over.is_empty()).then_some(all);
@@ -89,7 +95,7 @@ struct Steps<'a> {
 impl Evaluator for Steps<'_> {
     fn runs(&mut self, scenario: Scenario) -> Result<Vec<RunRecord>, Error> {
         self.count += 1;
-        let plan = Plan::of_step(self.count, scenario);
+        let plan = Plan::of_step(self.count, vec![scenario]);
         self.workspace.simulate(Runner { samples_faults: false, ..Runner::new(&plan) }, &mut [])?;
         let result = self.workspace.result(&plan, 0, None)?;
         if result.needs_more_runs { Err(self.workspace.no_results()) } else { Ok(result.records) }

@@ -11,6 +11,7 @@ mod node_selection;
 mod parameters;
 mod regions;
 mod schema;
+mod short_names;
 mod steady_state;
 mod time_scale;
 mod traffic;
@@ -23,7 +24,7 @@ use serde::Serialize;
 
 use crate::base::config::{
     DefaultValue, Document, FileLoader, FromValue, InputFile, InputFiles, Table, TableDeclaration,
-    TableReader, Value, ValuePosition, ValueType, default, keys_of, optional, read_document,
+    TableReader, Value, ValueKind, ValuePosition, ValueType, default, keys_of, optional, read_document,
 };
 use crate::base::error::{Diagnostics, Error, printable};
 use crate::base::units::time::Span;
@@ -39,9 +40,10 @@ pub(crate) use cluster_size::cluster_size_setting;
 pub(crate) use conditions::{Conditions, use_conditions_file};
 pub(crate) use expectations::Expectation;
 pub(crate) use network::{DeliveryConfig, NetworkConfig};
-pub(crate) use parameters::{Parameter, ParameterRole, Rule};
+pub(crate) use parameters::{Parameter, ParameterRole, Rule, resolve as resolve_parameters};
 use regions::Regions;
 pub(crate) use schema::{conditions_schema, scenario_schema};
+pub(crate) use short_names::full_path;
 
 /// All settings of a simulation.
 #[derive(Clone, Debug, Serialize)]
@@ -110,7 +112,7 @@ crate::table! {
         nodes: Option<u32> = optional().at_least(1).such_as("1000"),
         /// The number of nodes in each region.
         #[serde(serialize_with = "regions::serialize_regions", skip_serializing_if = "Vec::is_empty")]
-        regions: Vec<(String, Range<u32>)> = optional::<Regions>().at_least(1).such_as("{ eu = 100, us = 200 }")
+        pub regions: Vec<(String, Range<u32>)> = optional::<Regions>().at_least(1).such_as("{ eu = 100, us = 200 }")
             => regions.map_or(Vec::new(), |regions| regions.0),
     }
     one_of [nodes] or [regions];
@@ -412,6 +414,16 @@ fn read_actions_and_clients(
     (actions, clients)
 }
 
+/// Lets `--set 'detector={}'` remove that table. These tables are of no use without keys.
+pub(crate) fn remove_empty_tables(document: &mut Document) {
+    for table in ["sweep", "detector", "actions", "clients"] {
+        let value = document.root().get(&[table.to_owned()]);
+        if value.is_some_and(|value| matches!(&value.kind, ValueKind::Table(keys) if keys.is_empty())) {
+            document.remove(table);
+        }
+    }
+}
+
 /// Reports a sweep where a single scenario is needed. The rest is not checked, because the sweep may set required keys.
 fn report_unexpected_sweep(document: &Document, diagnostics: &Diagnostics) {
     let origin = document.clone().remove("sweep").map(|entry| entry.key).unwrap_or_default();
@@ -436,7 +448,7 @@ fn reject_detector(table: &mut TableReader<'_>, kind: &str) -> Option<DetectorCo
     if table.entry("detector").is_some() {
         let reason =
             format!("[detector] has no effect: topology kind \"{kind}\" has its own failure detector");
-        table.report("detector", reason, "delete [detector]");
+        table.report("detector", reason, "delete [detector], or use --set 'detector={}'");
         return None;
     }
     Some(DetectorConfig::disabled())

@@ -94,11 +94,7 @@ const CELLS_PER_STEP: u64 = 64;
 impl Plan {
     /// Plans a list of scenarios. `by_second` says whether to count messages for each second.
     pub(crate) fn of_scenarios(scenarios: Vec<Scenario>, by_second: bool) -> Plan {
-        let may_share = scenarios.len() > 1;
-        let cells = (0..).zip(&scenarios);
-        let cells = cells.map(|(number, scenario)| CellSummary::of(number, scenario, may_share, by_second));
-        let cells = cells.collect();
-        Plan { by_second, ..Plan::group_by_traffic(CellSource::Scenarios(scenarios), cells) }
+        Plan::numbered_from(0, scenarios, by_second)
     }
 
     /// Plans a sweep over `base`. Reads all cells, so that an error in any of them is reported before the first run.
@@ -108,10 +104,17 @@ impl Plan {
         Ok(Plan::group_by_traffic(CellSource::Sweep { base, input_files, sweep }, cells))
     }
 
-    /// Plans one of several scenarios that become known one after the other. `number` keeps their runs apart.
-    pub(crate) fn of_step(number: u32, scenario: Scenario) -> Plan {
-        let cell = CellSummary::of(number, &scenario, false, false);
-        Plan::group_by_traffic(CellSource::Scenarios(vec![scenario]), vec![cell])
+    /// Plans one step of a search. Its scenarios are numbered from `first`, which keeps their runs apart from earlier ones.
+    pub(crate) fn of_step(first: u32, scenarios: Vec<Scenario>) -> Plan {
+        Plan::numbered_from(first, scenarios, false)
+    }
+
+    fn numbered_from(first: u32, scenarios: Vec<Scenario>, by_second: bool) -> Plan {
+        let may_share = scenarios.len() > 1;
+        let cells = (first..).zip(&scenarios);
+        let cells = cells.map(|(number, scenario)| CellSummary::of(number, scenario, may_share, by_second));
+        let cells = cells.collect();
+        Plan { by_second, ..Plan::group_by_traffic(CellSource::Scenarios(scenarios), cells) }
     }
 
     /// Groups the cells that share their traffic.

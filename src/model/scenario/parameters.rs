@@ -228,7 +228,7 @@ fn names(parameters: &[Parameter]) -> String {
 }
 
 /// Replaces the parameters that a document sets by the keys that depend on them.
-pub(super) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
+pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
     if original.root().get(&["parameters".to_owned()]).is_none() {
         return Ok(Cow::Borrowed(original));
     }

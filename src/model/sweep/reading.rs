@@ -7,6 +7,7 @@ use super::{Sweep, cases, ranges};
 use crate::base::config::formula::Formula;
 use crate::base::config::{Assignment, Document, TableEntry, Value, ValueKind, parse_path};
 use crate::base::error::{Diagnostics, SourceLocation, printable};
+use crate::model::scenario::full_path;
 
 /// An axis whose values are not parsed yet.
 struct RawAxis {
@@ -50,8 +51,9 @@ pub(super) fn extract_sweep(
         SourceLocation::File { start, .. } => (0, start),
         _ => (1, 0),
     });
+    raw_axes.retain_mut(|axis| axis.expand_short_name(document, diagnostics));
     remove_duplicates(&mut raw_axes, diagnostics);
-    sweeps.iter().for_each(|argument| add_argument(argument, &mut raw_axes, diagnostics));
+    sweeps.iter().for_each(|argument| add_argument(argument, document, &mut raw_axes, diagnostics));
     for argument in conditions {
         let origin = SourceLocation::Argument(format!("--where {argument}").into());
         let value = Value { kind: ValueKind::Text(argument.clone()), origin };
@@ -147,13 +149,21 @@ fn read_filters(value: &Value, filters: &mut Vec<Formula>, diagnostics: &Diagnos
 }
 
 /// Adds the axis of an argument `path=values`, or replaces the one with the same path.
-fn add_argument(argument: &Assignment, raw_axes: &mut Vec<RawAxis>, diagnostics: &Diagnostics) {
+fn add_argument(
+    argument: &Assignment,
+    document: &Document,
+    raw_axes: &mut Vec<RawAxis>,
+    diagnostics: &Diagnostics,
+) {
     let key = SourceLocation::Argument(format!("--sweep {argument}").into());
     let Assignment { key: path, value: text } = argument;
     match parse_path(path).and_then(|steps| Ok((steps, values_of_argument(text, &key)?))) {
         Err(reason) => diagnostics.add(&key, reason, None),
         Ok((steps, value)) => {
-            let axis = RawAxis { steps, key, value };
+            let mut axis = RawAxis { steps, key, value };
+            if !axis.expand_short_name(document, diagnostics) {
+                return;
+            }
             match raw_axes.iter_mut().find(|other| other.steps == axis.steps) {
                 Some(other) => *other = axis,
                 None => raw_axes.push(axis),
@@ -215,6 +225,15 @@ pub(super) fn argument_setting(value: &Value) -> Option<&str> {
 }
 
 impl RawAxis {
+    /// Returns false after it has reported that the name is ambiguous.
+    fn expand_short_name(&mut self, document: &Document, diagnostics: &Diagnostics) -> bool {
+        let steps = full_path(document, &self.steps.join(".")).and_then(|path| parse_path(&path));
+        steps
+            .map(|steps| self.steps = steps)
+            .map_err(|reason| diagnostics.add(&self.key, reason, None))
+            .is_ok()
+    }
+
     /// Parses the values. Reports an error if there are none, too many, or duplicates.
     fn read(self, diagnostics: &Diagnostics) -> Option<SweepAxis> {
         let RawAxis { steps, key, value } = self;
