@@ -4,6 +4,7 @@
 //! - [`runner`] simulates the runs of an experiment on all cores.
 //! - [`sampling`] estimates rates that are too low to count.
 //! - [`tuning`] searches for settings that meet goals.
+//! - [`topologies`] compares topologies on equal terms.
 //! - [`theory`] has formulas, which explain results and check the engine.
 //!
 //! It uses `model`, `engine` and `base`. Its results are data, and `answers` makes reports of them. So a change of
@@ -14,4 +15,5 @@ pub(crate) mod runner;
 pub(crate) mod sampling;
 pub(crate) mod single_run;
 pub(crate) mod theory;
+pub(crate) mod topologies;
 pub(crate) mod tuning;

@@ -29,6 +29,7 @@ mod sweep;
 #[cfg(test)]
 mod tests;
 mod timeline;
+mod topologies;
 mod trace;
 mod tune;
 mod why;
@@ -48,6 +49,7 @@ pub(crate) use run::files::RunFiles;
 pub(crate) use setup::few_runs_remark;
 pub(crate) use sweep::{CellColumns, CellRow, SweepReport};
 pub(crate) use timeline::{Replay, Timeline};
+pub(crate) use topologies::TopologiesReport;
 pub(crate) use trace::Trace;
 pub(crate) use tune::{tuning_report, write_tuning};
 pub(crate) use why::{ALARM_MARGIN_SECONDS, Clock, Incident, IncidentKind, IncidentReport, Reproduction};

@@ -22,6 +22,7 @@ mod run;
 mod session;
 mod simulation;
 mod sweep;
+mod topologies;
 mod trace;
 mod tune;
 mod why;
@@ -51,9 +52,11 @@ impl Session {
     /// A goal that is not met is no error: [`Report::missed_goal`] shows it.
     pub fn answer(&self, request: &Request) -> Result<Report, Error> {
         match request {
-            Request::Run { .. } | Request::Sweep { .. } | Request::Compare { .. } | Request::Tune { .. } => {
-                Job::prepare(request.clone())?.execute(&mut Workspace::new(self))
-            }
+            Request::Run { .. }
+            | Request::Sweep { .. }
+            | Request::Compare { .. }
+            | Request::CompareTopologies { .. }
+            | Request::Tune { .. } => Job::prepare(request.clone())?.execute(&mut Workspace::new(self)),
             Request::Why { scenario, run, wrong_opinion, crash } => {
                 why::why(scenario, *run, why::Subject::new(*wrong_opinion, *crash)?, self)
             }

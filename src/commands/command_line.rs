@@ -18,6 +18,9 @@ pub(super) fn command_and_options(request: &Request) -> Option<(&'static str, Ve
             vec![option("--sweep", axes), option("--where", filters), option("--precision", precision)],
         ),
         Request::Compare { scenarios: _, sources: _ } => ("compare", Vec::new()),
+        Request::CompareTopologies { scenario: _, topologies } => {
+            ("compare", vec![option("--topologies", [topologies.join(",")])])
+        }
         Request::Tune { scenario: _, detect, false_positives, survive, messages, over } => (
             "tune",
             vec![

@@ -7,6 +7,7 @@ use std::io::Write;
 use super::compare::CompareCommand;
 use super::run::RunCommand;
 use super::sweep::SweepCommand;
+use super::topologies::TopologiesCommand;
 use super::tune::TuneCommand;
 use super::{Experiment, Request, Workspace};
 use crate::analysis::tuning::Goals;
@@ -25,6 +26,7 @@ enum Command {
     Run(RunCommand),
     Sweep(SweepCommand),
     Compare(CompareCommand),
+    Topologies(TopologiesCommand),
     Tune(TuneCommand),
 }
 
@@ -37,6 +39,9 @@ impl Job {
                 Command::Sweep(SweepCommand::prepare(scenario, axes, filters, *precision)?)
             }
             Request::Compare { scenarios, .. } => Command::Compare(CompareCommand::prepare(scenarios)?),
+            Request::CompareTopologies { scenario, topologies } => {
+                Command::Topologies(TopologiesCommand::prepare(scenario, topologies)?)
+            }
             Request::Tune { scenario, detect, false_positives, survive, messages, over } => {
                 let goals = Goals {
                     detection: *detect,
@@ -57,6 +62,7 @@ impl Job {
             Command::Run(run) => run.warnings(),
             Command::Compare(compare) => compare.warnings(),
             Command::Sweep(sweep) => sweep.warnings(),
+            Command::Topologies(topologies) => topologies.warnings(),
             Command::Tune(_) => Vec::new(),
         }
     }
@@ -68,6 +74,7 @@ impl Job {
             Command::Run(run) => run.execute(workspace),
             Command::Sweep(sweep) => sweep.execute(workspace, &command_line),
             Command::Compare(compare) => compare.execute(workspace),
+            Command::Topologies(topologies) => topologies.execute(workspace),
             Command::Tune(tune) => tune.execute(workspace),
         };
         Ok(Report { command: command_line, warnings: self.warnings(), ..report? })

@@ -79,6 +79,23 @@ pub enum Request {
         #[serde(default)]
         sources: Vec<String>,
     },
+    /// Which topology suits a scenario? Each is judged at its fastest timeout that has no more false positives.
+    ///
+    /// ```
+    /// # use hbsim::*;
+    /// let scenario = ScenarioInput::built_in("game")?;
+    /// let topologies = vec!["centralized".to_owned(), "gossip".to_owned()];
+    /// let report = Session::new().answer(&Request::CompareTopologies { scenario, topologies })?;
+    /// assert_eq!(report.to_csv(false).lines().count(), 1 + 2);
+    /// # Ok::<(), Error>(())
+    /// ```
+    CompareTopologies {
+        /// The scenario. Its size, network and faults are the same for all.
+        scenario: ScenarioInput,
+        /// Values of `topology.kind`. Without any, they are centralized, pull, gossip, hierarchical and swim.
+        #[serde(default)]
+        topologies: Vec<String>,
+    },
     /// What do the interval and the timeout deliver? If they miss a goal, which ones meet all goals?
     ///
     /// ```
@@ -264,6 +281,7 @@ impl Request {
         match self {
             Request::Run { scenario, .. }
             | Request::Sweep { scenario, .. }
+            | Request::CompareTopologies { scenario, .. }
             | Request::Tune { scenario, .. }
             | Request::Why { scenario, .. }
             | Request::Incident { scenario, .. }

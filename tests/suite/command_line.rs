@@ -12,5 +12,7 @@ mod plain_text;
 mod play;
 mod resolved_scenario;
 mod run;
+mod short_names;
+mod topologies;
 mod tune;
 mod why;

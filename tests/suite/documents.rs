@@ -57,7 +57,8 @@ const NOT_RUN: [(&str, &str); 16] = [
 ];
 
 /// The start of each command that takes more than a few seconds.
-const LONG: [&str; 9] = [
+const LONG: [&str; 10] = [
+    "hbsim compare cluster.toml",
     "hbsim compare same-crashes",
     "hbsim compare systems",
     "hbsim run cassandra",

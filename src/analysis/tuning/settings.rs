@@ -221,6 +221,17 @@ impl Settings {
         self.setting(None, self.timeouts.values.get(timeout).copied())
     }
 
+    /// The current interval with the first round timeout that is at least this long.
+    pub(crate) fn with_timeout(&self, seconds: f64) -> Option<Setting> {
+        let round: Vec<f64> = self.timeouts.values.iter().copied().filter(|value| is_round(*value)).collect();
+        let setting = |value: &f64| self.setting(None, Some(*value)).ok();
+        // Only short timeouts are refused.
+        let is_short = |value: &f64| {
+            setting(value).is_none_or(|one| rounded(one.scenario.time_scale().timeout) < seconds)
+        };
+        setting(round.get(round.partition_point(is_short))?)
+    }
+
     /// The settings with this interval that can be deployed, the shortest timeout first. Timeouts have two digits.
     pub(super) fn with_interval(&self, interval: Option<f64>) -> impl Iterator<Item = Setting> {
         let axis = &self.timeouts;

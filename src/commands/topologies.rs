@@ -1,0 +1,104 @@
+//! `compare --topologies`: simulates one scenario with several topologies.
+
+use super::command_line::command_line;
+use super::{Request, ScenarioInput, Workspace};
+use crate::analysis::runner::{Plan, Runner};
+use crate::analysis::topologies::{
+    Point, Simulator, USUAL_TOPOLOGIES, Variant, compare_topologies, estimated_seconds,
+};
+use crate::answers::TopologiesReport;
+use crate::answers::formats::Report;
+use crate::base::config::Assignment;
+use crate::base::error::Error;
+use crate::base::units::numbers::rough_duration;
+use crate::model::metrics::RunRecord;
+use crate::model::scenario::{Scenario, full_path};
+
+/// Users are told beforehand if a comparison takes more seconds than this.
+const LONG: f64 = 60.0;
+
+pub(super) struct TopologiesCommand {
+    /// Without the changes that those of the variants replace.
+    input: ScenarioInput,
+    reference: Scenario,
+    variants: Vec<Variant>,
+}
+
+impl TopologiesCommand {
+    pub(super) fn prepare(input: &mut ScenarioInput, kinds: &[String]) -> Result<TopologiesCommand, Error> {
+        let (document, files) = (input.document()?, input.input_files());
+        let own = Scenario::read(&document, files.clone())?;
+        let mut variants: Vec<Variant> = Vec::new();
+        let usual = USUAL_TOPOLOGIES.into_iter().filter(|_| kinds.is_empty());
+        for kind in kinds.iter().map(String::as_str).chain(usual) {
+            if variants.iter().all(|variant| variant.kind != kind) {
+                variants.push(Variant::of(kind, &own, &document, &files)?);
+            }
+        }
+        input.files.clone_from(&own.files);
+        let is_replaced = |set: &Assignment| {
+            own.parameters.iter().any(|parameter| parameter.name == set.key)
+                || full_path(&document, &set.key).is_ok_and(|path| path.starts_with("topology"))
+        };
+        let mut kept = input.clone();
+        kept.set.retain(|set| !is_replaced(set));
+        Ok(TopologiesCommand { input: kept, reference: Variant::reference(&document, &files)?, variants })
+    }
+
+    pub(super) fn warnings(&self) -> Vec<String> {
+        let seconds = estimated_seconds(&self.reference, &self.variants);
+        let long = (seconds > LONG).then(|| {
+            format!(
+                "this takes {} of processor time; fewer --replications or --topologies take less",
+                rough_duration(seconds)
+            )
+        });
+        self.reference.warnings().into_iter().chain(long).collect()
+    }
+
+    pub(super) fn execute(&self, workspace: &mut Workspace) -> Result<Report, Error> {
+        let comparison =
+            compare_topologies(&self.reference, &self.variants, &mut Rounds { workspace, scenarios: 0 })?;
+        let answer = TopologiesReport::new(&comparison, &|variant, point| self.command_for(variant, point));
+        let report = answer.report();
+        if let Some(folder) = &workspace.folder {
+            report.write_data(workspace.csv, folder.file("summary.csv")?)?;
+            answer.curves_table().write(workspace.csv, folder.file("curves.csv")?)?;
+        }
+        Ok(report)
+    }
+
+    /// The `hbsim run` that repeats a point.
+    fn command_for(&self, variant: &Variant, point: &Point) -> String {
+        let mut scenario = self.input.clone();
+        let timeouts = point.assignments.iter().filter_map(|set| Assignment::parse("--set", set).ok());
+        for change in variant.changes.iter().cloned().chain(timeouts) {
+            // What it overwrites would only confuse.
+            scenario.set.retain(|earlier| {
+                earlier.key != change.key && !earlier.key.starts_with(&format!("{}.", change.key))
+            });
+            scenario.set.push(change);
+        }
+        command_line(&Request::Run { scenario, traffic: false }).unwrap_or_default()
+    }
+}
+
+/// Simulates the rounds of the search. All scenarios are numbered, so that it can be resumed.
+struct Rounds<'a> {
+    workspace: &'a mut Workspace,
+    scenarios: u32,
+}
+
+impl Simulator for Rounds<'_> {
+    fn runs(&mut self, scenarios: Vec<Scenario>, samples_faults: bool) -> Result<Vec<Vec<RunRecord>>, Error> {
+        let plan = Plan::of_step(self.scenarios, scenarios);
+        self.scenarios += plan.cells();
+        self.workspace.simulate(Runner { samples_faults, ..Runner::new(&plan) }, &mut [])?;
+        self.workspace.check_complete()?;
+        let runs = |cell| {
+            let result = self.workspace.result(&plan, cell, None)?;
+            if result.needs_more_runs { Err(self.workspace.no_results()) } else { Ok(result.records) }
+        };
+        (0..plan.cells()).map(runs).collect()
+    }
+}

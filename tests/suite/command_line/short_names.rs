@@ -1,0 +1,35 @@
+//! `interval` stands for `topology.interval`.
+
+use crate::program::{hbsim, hbsim_ok, shows};
+
+#[test]
+fn a_short_name_does_the_same_as_its_path() {
+    for (command, option, short, path, value) in [
+        ("run first --nodes 30", "--set", "interval", "topology.interval", "2s"),
+        ("run first --nodes 30", "--set", "misses", "detector.misses", "5"),
+        ("run first --nodes 30", "--set", "loss", "network.loss", "0.2"),
+        ("run first", "--set", "nodes", "cluster.nodes", "30"),
+        ("run swim --nodes 30", "--set", "suspicion_mult", "topology.suspicion_mult", "2"),
+        ("sweep first --nodes 30", "--sweep", "interval", "topology.interval", "1s,2s"),
+        ("sweep first", "--sweep", "nodes", "cluster.nodes", "30,40"),
+        ("sweep interval-timeout --nodes 30", "--sweep", "timeout", "detector.timeout", "9s,20s"),
+    ] {
+        let [short, path] = [short, path].map(|key| {
+            let line = format!("{command} {option} {key}={value} --replications 2 --format csv");
+            hbsim_ok(&line.split(' ').collect::<Vec<_>>()).stdout
+        });
+        assert_eq!(short, path, "{command} {option}");
+    }
+}
+
+#[test]
+fn an_ambiguous_short_name_is_an_error_that_lists_its_paths() {
+    for (line, words) in [
+        ("run first --set kind=pull", "write topology.kind or detector.kind"),
+        ("sweep first --sweep kind=pull,peers", "write topology.kind or detector.kind"),
+        ("run game --set clients.rate=1/s --set timeout=9s", "write detector.timeout or clients.timeout"),
+    ] {
+        let output = hbsim(&line.split(' ').collect::<Vec<_>>());
+        assert!(output.code == Some(2) && shows(&output.stderr, words), "{line}: {}", output.stderr);
+    }
+}
