@@ -41,6 +41,10 @@ PING_LOG = GC_LOG.with_name("ping.log")
             "compare small.toml first --set network.loss=0.1 --nodes 30",
         ),
         (
+            lambda: hbsim.compare("first", topologies=["pull", "swim"], nodes=30, replications=2, out="out"),
+            "compare first --topologies pull,swim --nodes 30 --replications 2",
+        ),
+        (
             lambda: hbsim.tune("kafka-consumer", detect="40s", false_positives="1/month", survive="9s", out="out"),
             "tune kafka-consumer --detect 40s --false-positives 1/month --survive 9s",
         ),

@@ -78,14 +78,29 @@ def sweep(
     return results
 
 
-def compare(*scenarios: Scenario, changes: Changes | None = None, **options: Unpack[Options]) -> Results:
+def compare(
+    *scenarios: Scenario,
+    changes: Changes | None = None,
+    topologies: bool | str | Iterable[str] = False,
+    **options: Unpack[Options],
+) -> Results:
     """Simulates scenarios with the same crashes. The result has a row for each.
 
     hbsim.compare("same-crashes/gossip", "same-crashes/swim", nodes=50)
 
     `tables["differences"]` has their differences from the first one.
+
+    With `topologies`, one scenario gets each of them, and the rows have about the same false positives. `True` stands
+    for the usual five. `tables["curves"]` has all timeouts that were tried.
+
+    hbsim.compare("gossip", topologies=["centralized", "swim"], nodes=30)
     """
-    return simulate(command("compare", scenarios, changes, options, Options), options)
+    arguments = command("compare", scenarios, changes, options, Options)
+    if topologies is True:
+        arguments.append("--topologies")
+    elif topologies:
+        arguments += option("--topologies", ",".join([topologies] if isinstance(topologies, str) else topologies))
+    return simulate(arguments, options)
 
 
 def tune(
