@@ -85,18 +85,15 @@ impl TopologiesReport<'_> {
         if row.point.bounds(Metric::Undetected).value > 0.0 {
             bounds.high = f64::INFINITY;
         }
-        let shorter: Vec<_> = curve.points.iter().take_while(|point| !row.is_shown(point)).collect();
-        let mut next = row.point;
-        for point in shorter.into_iter().rev() {
-            let may_meet = point.bounds(target.metric).low <= target.value;
-            if may_meet || curve.has_gap_between(point, next) {
-                bounds.low = bounds.low.min(Bounds::from(detection(point)).low);
-            }
-            if !may_meet {
-                return bounds;
-            }
-            next = point;
-        }
-        Bounds { low: if curve.could_be_shorter() { 0.0 } else { bounds.low }, ..bounds }
+        // A curve can rise again, as that of SWIM does after a partition. So each point counts, not only the neighbours.
+        let points = &curve.points;
+        let first = points.iter().take_while(|point| point.bounds(target.metric).low > target.value).count();
+        let low_of = |point| Bounds::from(detection(point)).low;
+        let low = match (points[..first].last(), points.get(first)) {
+            (None, _) if curve.could_be_shorter() => 0.0,
+            (Some(short), Some(long)) if curve.has_gap_between(short, long) => low_of(short),
+            (_, may_meet) => may_meet.map_or(bounds.low, low_of),
+        };
+        Bounds { low: bounds.low.min(low), ..bounds }
     }
 }
