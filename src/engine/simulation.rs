@@ -40,7 +40,7 @@ use super::outcome::message_counts::MessageCounts;
 use super::outcome::run_outcome::Outcome;
 use super::protocol::cluster::{Cluster, NodeId, Pair};
 use super::protocol::prefetch::prefetch;
-use super::protocol::{Detector, FaultEvent, PauseScope, Properties, Topology};
+use super::protocol::{Detector, FaultEvent, MESSAGE_BYTES, PauseScope, Properties, Topology};
 use super::rng::RandomStreams;
 use crate::base::units::time::Time;
 use crate::engine::protocol::FaultEffect;
@@ -519,7 +519,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let state = &mut self.state;
         let InFlight { sent: PackedTime(sent), from, to, message } = in_flight;
         if state.now >= state.setup.count_from {
-            state.count_load(to, &[state.now], 1);
+            state.count_load(to, &[state.now], 1, self.topology.extra_bytes(&message));
             state.counters.traffic.delivered[T::message_kind(&message)] += 1;
         }
         let payload_id = T::payload_of(&message);
@@ -581,6 +581,8 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             if node_state.message_count > traffic.busiest_node_messages {
                 traffic.busiest_node = Some(state.node_order.node_at(node_index));
                 traffic.busiest_node_messages = node_state.message_count;
+                traffic.busiest_node_bytes =
+                    node_state.message_count * MESSAGE_BYTES + node_state.extra_bytes;
             }
         }
         state.counters.traffic.busiest_second_messages = u64::from(state.counters.peak_load.peak);

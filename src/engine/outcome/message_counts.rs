@@ -31,6 +31,8 @@ pub struct MessageCounts {
     pub busiest_node: Option<NodeId>,
     /// Messages sent and received by that node.
     pub busiest_node_messages: u64,
+    /// The bytes of these messages.
+    pub busiest_node_bytes: u64,
     /// Messages sent and received by all nodes.
     pub handled_messages: u64,
     /// Messages sent and received by one node in one second, at most. Members count only if there are no other nodes.

@@ -372,7 +372,12 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     ) -> u64 {
         let (count, bytes) = (rounds.sent.len() as u64, MESSAGE_BYTES);
         if self.is_measuring() {
-            self.count_load(sender, &rounds.sent, links.len() as u32);
+            self.count_load(
+                sender,
+                &rounds.sent,
+                links.len() as u32,
+                links.len() as u64 * exchange.extra_bytes,
+            );
             for (link, times) in links.iter().zip(&rounds.receivers) {
                 self.counters.traffic.count_sent(exchange.kind, bytes + exchange.extra_bytes, &rounds.sent);
                 if !link.is_up {
@@ -380,11 +385,12 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
                     continue;
                 }
                 self.counters.traffic.delivered[exchange.kind] += count;
-                self.count_load(link.receiver, &times.arrived, 1 + u32::from(exchange.reply.is_some()));
+                let messages = 1 + u32::from(exchange.reply.is_some());
+                self.count_load(link.receiver, &times.arrived, messages, exchange.extra_bytes);
                 if let Some(reply) = exchange.reply {
                     self.counters.traffic.count_sent(reply.kind, bytes, &times.arrived);
                     self.counters.traffic.delivered[reply.kind] += count;
-                    self.count_load(sender, &times.replied, 1);
+                    self.count_load(sender, &times.replied, 1, 0);
                 }
             }
         }

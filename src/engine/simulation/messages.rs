@@ -24,16 +24,22 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     pub(super) fn count_sent(&mut self, in_flight: &InFlight<T::Message>) {
         let now = self.now;
         if self.is_measuring() {
-            self.count_load(in_flight.from, &[now], 1);
-            let bytes = MESSAGE_BYTES + self.topology.extra_bytes(&in_flight.message);
-            self.counters.traffic.count_sent(T::message_kind(&in_flight.message), bytes, &[now]);
+            let extra_bytes = self.topology.extra_bytes(&in_flight.message);
+            self.count_load(in_flight.from, &[now], 1, extra_bytes);
+            self.counters.traffic.count_sent(
+                T::message_kind(&in_flight.message),
+                MESSAGE_BYTES + extra_bytes,
+                &[now],
+            );
         }
     }
 
-    /// A node sends or receives this many messages at each of these times.
+    /// A node sends or receives this many messages at each of these times. `extra_bytes` is their sum at one time.
     #[inline(always)]
-    pub(super) fn count_load(&mut self, node: NodeIndex, times: &[Time], messages: u32) {
-        self.node_states[node.as_usize()].message_count += times.len() as u64 * u64::from(messages);
+    pub(super) fn count_load(&mut self, node: NodeIndex, times: &[Time], messages: u32, extra_bytes: u64) {
+        let state = &mut self.node_states[node.as_usize()];
+        state.message_count += times.len() as u64 * u64::from(messages);
+        state.extra_bytes += times.len() as u64 * extra_bytes;
         self.counters.peak_load.count(node, times, messages);
     }
 

@@ -7,6 +7,8 @@ use crate::engine::protocol::PauseScope;
 pub(crate) struct NodeState {
     /// Messages sent and received since the warm-up.
     pub message_count: u64,
+    /// The bytes that these messages have beyond the usual size. Most topologies have none, and so no work for them.
+    pub extra_bytes: u64,
     /// The generation in the upper half, the flags in the lower half. The usual case "same generation and no
     /// flag set" is one comparison.
     generation_and_flags: u64,

@@ -186,6 +186,8 @@ metrics! {
     BytesPerSecond "bytes_per_s" => always(Ratio(|run| (run.traffic.bytes as f64, run.counted_s))),
     BusiestNodeMessagesPerSecond "busiest_node_messages_per_s" =>
         always(Ratio(|run| (run.traffic.busiest_node_messages as f64, run.counted_s))),
+    BusiestNodeBytesPerSecond "busiest_node_bytes_per_s" =>
+        always(Ratio(|run| (run.traffic.busiest_node_bytes as f64, run.counted_s))),
     LoadImbalance "load_imbalance" => always(Mean(|run| run.load_imbalance())),
     FollowedNodes "followed_nodes" =>
         always(Mean(|run| Some(run.outcome.sample?.followed.into()))).only_if(|run| run.outcome.sample.is_some()),
