@@ -5,11 +5,11 @@ use std::path::PathBuf;
 use serde::{Deserialize, Serialize};
 
 use super::list_presets;
-use crate::base::config::{Assignment, Document, InputFile, InputFiles, closest_match};
-use crate::base::error::{Error, printable};
+use crate::base::config::{Assignment, Document, InputFile, InputFiles, Value, closest_match};
+use crate::base::error::{Error, SourceLocation, printable};
 use crate::model::scenario::built_in::{self, BuiltIn};
 use crate::model::scenario::{
-    Scenario, cluster_size_setting, full_path, remove_empty_tables, use_conditions_file,
+    NODES, Scenario, full_path, remove_empty_tables, set_cluster_size, use_conditions_file,
 };
 use crate::model::sweep::Sweep;
 
@@ -90,7 +90,7 @@ impl ScenarioInput {
             let source = format!("--set {set}");
             let path =
                 full_path(&document, &set.key).map_err(|reason| Error::in_argument(&source, reason))?;
-            document.set_value(&source, &path, &set.value)?;
+            change(&mut document, &source, &path, &set.value)?;
         }
         for (key, number) in [("seed", self.seed), ("replications", self.replications.map(u64::from))] {
             if let Some(number) = number {
@@ -98,8 +98,7 @@ impl ScenarioInput {
             }
         }
         if let Some(nodes) = self.nodes {
-            let (path, value) = cluster_size_setting(&document, nodes)?;
-            document.set_value(&format!("--nodes {nodes}"), path, &value)?;
+            change(&mut document, &format!("--nodes {nodes}"), NODES, &nodes.to_string())?;
         }
         remove_empty_tables(&mut document);
         Ok(document)
@@ -135,6 +134,17 @@ impl ScenarioInput {
             || self.nodes.is_some()
             || self.set.iter().any(|set| !["name", "seed", "replications"].contains(&set.key.as_str()))
     }
+}
+
+/// Sets the value at `path`, as the argument `source` asks.
+fn change(document: &mut Document, source: &str, path: &str, text: &str) -> Result<(), Error> {
+    if path != NODES {
+        return document.set_value(source, path, text);
+    }
+    let origin = SourceLocation::Argument(source.into());
+    Value::from_argument(text, &origin)
+        .and_then(|nodes| set_cluster_size(document, nodes, &origin))
+        .map_err(|reason| Error::in_argument(source, reason))
 }
 
 fn no_such_scenario(name: &str) -> Error {

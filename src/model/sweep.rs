@@ -14,7 +14,7 @@ mod reading;
 use crate::base::config::formula::Formula;
 use crate::base::config::{Assignment, Document, InputFiles};
 use crate::base::error::{Diagnostics, Error, printable};
-use crate::model::scenario::Scenario;
+use crate::model::scenario::{NODES, Scenario, remove_empty_tables, set_cluster_size};
 pub(crate) use arguments::split_axes;
 use axis::CellSetting;
 pub(crate) use axis::SweepAxis;
@@ -98,12 +98,17 @@ impl Sweep {
         // Whole tables are set before their keys.
         settings.sort_by_key(|setting| setting.steps.len());
         for CellSetting { steps, key, value } in settings {
-            document.insert(steps, value.clone(), key).map_err(|reason| {
+            let changed = match steps.join(".") == NODES {
+                true => set_cluster_size(&mut document, value.clone(), key),
+                false => document.insert(steps, value.clone(), key),
+            };
+            changed.map_err(|reason| {
                 let diagnostics = Diagnostics::default();
                 diagnostics.add(key, reason, None);
                 self.with_cell_name(base.error(diagnostics), position)
             })?;
         }
+        remove_empty_tables(&mut document);
         Ok(document)
     }
 

@@ -1,41 +1,54 @@
-//! Changes the number of nodes of a scenario (`--nodes`).
+//! Changes the number of nodes of a scenario (`--nodes`, `--set nodes=…`, `--sweep nodes=…`).
 
 use std::collections::BTreeMap;
 
-use crate::base::config::{Document, TableEntry, ValueKind};
-use crate::base::error::{Error, printable};
+use crate::base::config::{Document, TableEntry, Value, ValueKind, parse_path};
+use crate::base::error::SourceLocation;
 
-/// The path and the value that give a scenario this number of nodes. Regions keep their proportions as closely as
-/// possible, and each has at least one node.
-pub(crate) fn cluster_size_setting(document: &Document, nodes: u32) -> Result<(&'static str, String), Error> {
-    let regions = ["cluster", "regions"].map(str::to_owned);
-    let counts = match document.root().get(&regions).map(|value| &value.kind) {
+/// Larger numbers are reported when the scenario is read.
+const MAX_NODES: i64 = u32::MAX as i64;
+
+/// The path of the number of nodes.
+pub(crate) const NODES: &str = "cluster.nodes";
+
+/// Gives a scenario this number of nodes. Regions keep their proportions as closely as possible, and each has at least one
+/// node. `origin` is what asks for it.
+pub(crate) fn set_cluster_size(
+    document: &mut Document,
+    nodes: Value,
+    origin: &SourceLocation,
+) -> Result<(), String> {
+    let [cluster, regions] = ["cluster", "regions"].map(str::to_owned);
+    let counts = match document.root().get(&[cluster.clone(), regions.clone()]).map(|value| &value.kind) {
         Some(ValueKind::Table(regions)) => region_sizes(regions),
         _ => None,
     };
-    let Some(counts) = counts else { return Ok(("cluster.nodes", nodes.to_string())) };
-    if (nodes as usize) < counts.len() {
-        let count = counts.len();
-        let name = printable(&document.file().name);
-        let reason = format!("{name}: --nodes {nodes}: each of the {count} regions needs at least one node");
-        return Err(Error::invalid(reason).with_help(format!("use at least {count} nodes")));
+    let (Some(counts), &ValueKind::Integer(Some(total @ 1..=MAX_NODES))) = (counts, &nodes.kind) else {
+        return document.insert(&parse_path(NODES)?, nodes, origin);
+    };
+    let count = counts.len();
+    if (total as usize) < count {
+        return Err(format!(
+            "each of the {count} regions needs at least one node; use at least {count} nodes"
+        ));
     }
-    let sizes: Vec<u64> = counts.iter().map(|(_, count)| *count).collect();
-    let distributed = distribute(u64::from(nodes), &sizes);
-    let entries: Vec<String> =
-        counts.iter().zip(distributed).map(|((name, _), count)| format!("\"{name}\" = {count}")).collect();
-    Ok(("cluster.regions", format!("{{ {} }}", entries.join(", "))))
+    let (names, sizes): (Vec<String>, Vec<u64>) = counts.into_iter().unzip();
+    for (name, size) in names.into_iter().zip(distribute(total as u64, &sizes)) {
+        let size = Value { kind: ValueKind::Integer(Some(size as i64)), origin: nodes.origin.clone() };
+        document.insert(&[cluster.clone(), regions.clone(), name], size, origin)?;
+    }
+    Ok(())
 }
 
 /// The number of nodes of each region; `None` if the table is invalid, which is reported when the scenario is read.
-fn region_sizes(regions: &BTreeMap<String, TableEntry>) -> Option<Vec<(&str, u64)>> {
-    const MAX: i64 = u32::MAX as i64;
-    let count = |(name, entry): (&'_ String, &TableEntry)| match entry.value.kind {
-        ValueKind::Integer(Some(count @ 1..=MAX)) if super::regions::is_name(name) => Some(count as u64),
+fn region_sizes(regions: &BTreeMap<String, TableEntry>) -> Option<Vec<(String, u64)>> {
+    let count = |(name, entry): (&String, &TableEntry)| match entry.value.kind {
+        ValueKind::Integer(Some(count @ 1..=MAX_NODES)) if super::regions::is_name(name) => {
+            Some((name.clone(), count as u64))
+        }
         _ => None,
     };
-    let counts = regions.iter().map(|entry| Some((entry.0.as_str(), count(entry)?)));
-    counts.collect::<Option<Vec<_>>>().filter(|counts| !counts.is_empty())
+    regions.iter().map(count).collect::<Option<Vec<_>>>().filter(|counts| !counts.is_empty())
 }
 
 /// Distributes `total` in proportion to `sizes`. Each share is rounded down to at least 1; then shares with the largest
@@ -88,20 +101,23 @@ mod tests {
     }
 
     #[test]
-    fn the_setting_changes_nodes_or_regions() {
-        let set = |text: &str, nodes| {
-            let document = Document::parse("a.toml", text).expect("TOML");
-            cluster_size_setting(&document, nodes).map(|(path, value)| format!("{path}={value}"))
-        };
-        assert_eq!(set("cluster.nodes = 3", 100).as_deref(), Ok("cluster.nodes=100"));
-        assert_eq!(set("", 100).as_deref(), Ok("cluster.nodes=100"));
+    fn the_size_changes_nodes_or_regions() {
         let regions = "cluster.regions = { eu = 3, us = 1 }";
-        assert_eq!(set(regions, 100).as_deref(), Ok("cluster.regions={ \"eu\" = 75, \"us\" = 25 }"));
-        assert_eq!(set(regions, 2).as_deref(), Ok("cluster.regions={ \"eu\" = 1, \"us\" = 1 }"));
-        assert!(
-            set(regions, 1).is_err_and(|error| error
-                .to_string()
-                .contains("each of the 2 regions needs at least one node"))
-        );
+        for (text, nodes, expected) in [
+            ("cluster.nodes = 3", "100", Ok("cluster.nodes = 100")),
+            ("", "100", Ok("cluster.nodes = 100")),
+            (regions, "100", Ok("cluster.regions = { eu = 75, us = 25 }")),
+            (regions, "2", Ok("cluster.regions = { eu = 1, us = 1 }")),
+            (regions, "1", Err("each of the 2 regions needs at least one node; use at least 2 nodes")),
+        ] {
+            let (parse, origin) =
+                (|text| Document::parse("a.toml", text).expect("TOML"), SourceLocation::Document);
+            let (mut document, nodes) =
+                (parse(text), Value::from_argument(nodes, &origin).expect("a number"));
+            let changed =
+                set_cluster_size(&mut document, nodes, &origin).map(|()| document.root().kind.to_string());
+            let expected = expected.map(|text| parse(text).root().kind.to_string()).map_err(str::to_owned);
+            assert_eq!(changed, expected, "{text}");
+        }
     }
 }

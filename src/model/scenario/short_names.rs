@@ -1,13 +1,14 @@
 //! Short names for keys: `interval` stands for `topology.interval`.
 
 use super::Scenario;
-use crate::base::config::{Document, TableDeclaration, Value, ValueKind};
+use crate::base::config::{Document, Table, TableDeclaration, Value, ValueKind};
+use crate::model::detectors::{DetectorConfig, HeartbeatTiming};
 
 /// Every scenario has the keys of these tables, even if it does not write them. Those of other tables need their table.
 const USUAL_TABLES: [&str; 4] = ["cluster", "topology", "verdict", "network"];
 
 /// The path for which a key of the command line or of a sweep stands. Any other than a short name stays as it is. The error
-/// says why a short name is ambiguous.
+/// says why a short name is ambiguous, or does not fit this scenario.
 pub(crate) fn full_path(document: &Document, key: &str) -> Result<String, String> {
     let (scenario, root) = (Scenario::declaration(), document.root());
     let tables = scenario.all_keys();
@@ -27,7 +28,11 @@ pub(crate) fn full_path(document: &Document, key: &str) -> Result<String, String
         })
         .map(|table| format!("{}.{key}", table.name))
         .collect();
+    let is_detector_key = || has_key(&<DetectorConfig as Table<HeartbeatTiming>>::declaration(), None, key);
     match &paths[..] {
+        [] if is_detector_key() => {
+            Err(format!("this scenario has no detector with `{key}`; hbsim show lists its keys"))
+        }
         [] => Ok(key.to_owned()),
         [path] => Ok(path.clone()),
         _ => Err(format!("`{key}` is ambiguous: write {}", paths.join(" or "))),

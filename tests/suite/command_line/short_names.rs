@@ -1,5 +1,6 @@
 //! `interval` stands for `topology.interval`.
 
+use crate::csv_table::CsvTable;
 use crate::program::{hbsim, hbsim_ok, shows};
 
 #[test]
@@ -23,13 +24,28 @@ fn a_short_name_does_the_same_as_its_path() {
 }
 
 #[test]
-fn an_ambiguous_short_name_is_an_error_that_lists_its_paths() {
+fn a_short_name_that_is_ambiguous_or_does_not_fit_is_an_error_that_says_what_to_write() {
     for (line, words) in [
         ("run first --set kind=pull", "write topology.kind or detector.kind"),
         ("sweep first --sweep kind=pull,peers", "write topology.kind or detector.kind"),
+        ("sweep swim --sweep timeout=3s,4s", "this scenario has no detector with `timeout`"),
         ("run game --set clients.rate=1/s --set timeout=9s", "write detector.timeout or clients.timeout"),
     ] {
         let output = hbsim(&line.split(' ').collect::<Vec<_>>());
         assert!(output.code == Some(2) && shows(&output.stderr, words), "{line}: {}", output.stderr);
     }
+}
+
+#[test]
+fn every_way_to_change_the_size_keeps_the_regions() {
+    let messages = |arguments: &[&str]| {
+        let table = CsvTable::parse(
+            &hbsim_ok(&[arguments, &["--replications", "2", "--format", "csv"]].concat()).stdout,
+        );
+        table.first().text("messages_per_s").to_owned()
+    };
+    let expected = messages(&["run", "hierarchical", "--nodes", "30"]);
+    assert_ne!(messages(&["run", "hierarchical", "--nodes", "40"]), expected);
+    assert_eq!(messages(&["run", "hierarchical", "--set", "nodes=30"]), expected);
+    assert_eq!(messages(&["sweep", "hierarchical", "--sweep", "nodes=30,40"]), expected);
 }
