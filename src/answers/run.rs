@@ -103,7 +103,8 @@ impl RunReport<'_> {
         let charts = [
             self.detection_histogram(),
             self.detection_curves(),
-            self.wrong_opinions_over_time(),
+            // The timeline shows when a partition causes them. Over all runs, bursts would only show when it begins.
+            self.wrong_opinions_over_time().filter(|_| self.question() != Question::Partition),
             self.wrong_opinion_durations(),
             self.messages_over_time(),
         ];
@@ -112,7 +113,7 @@ impl RunReport<'_> {
         vec![
             author_notes(self.scenario, self.is_changed),
             Section::new("More charts", charts.into_iter().flatten().filter(is_new).map(Block::Chart)),
-            Section::new("One run", timeline.into_iter().flat_map(Timeline::blocks)),
+            Section::new("One run", timeline.into_iter().flat_map(|timeline| timeline.blocks(main_chart))),
             Section::new("Metrics of all runs together", [Block::Table(self.metrics())]),
             Section::new("Theory and simulation", theory.blocks()),
             all_values(self.scenario),

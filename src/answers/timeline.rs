@@ -107,11 +107,16 @@ impl<'a> Timeline<'a> {
         Some(self.chart(title, vec![lane], window, crash))
     }
 
-    /// The chart of the whole run, with a note. There is none if nothing happened.
-    pub(super) fn blocks(&self) -> Vec<Block> {
+    /// The chart of the whole run, with a note. There is none if nothing happened beyond what `main_chart` shows.
+    pub(super) fn blocks(&self, main_chart: Option<&Chart>) -> Vec<Block> {
         let window = TimeRange { from: 0.0, until: self.end };
         let lanes = self.lanes(window);
-        if lanes.iter().all(|lane| lane.states.is_empty() && lane.opinions.is_empty()) {
+        let periods = |lanes: &[Lane]| lanes.iter().map(|lane| lane.states.len() + lane.opinions.len()).sum();
+        let shown: usize = match main_chart.map(|chart| &chart.drawing) {
+            Some(Drawing::Lanes { lanes, .. }) => periods(lanes),
+            _ => 0,
+        };
+        if periods(&lanes) <= shown {
             return Vec::new();
         }
         let count =

@@ -309,9 +309,12 @@ fn why_too_slow(tuning: &Tuning) -> String {
     }
 }
 
-/// The false positives of the chosen setting by cause.
+/// The false positives of the chosen setting by cause, if there are several.
 fn chart(Tuning { chosen, goals, .. }: &Tuning) -> Option<Chart> {
     let (rate, total) = (&chosen.risks.false_positives, chosen.false_positives(goals));
+    if rate.causes.len() < 2 {
+        return None;
+    }
     let of_cause = |share: f64| Estimate { value: share * total.value, interval: None };
     let bars = rate.causes.iter().map(|cause| error_bar(&cause.name, "", of_cause(cause.share)));
     Some(Chart {
