@@ -32,7 +32,7 @@ pub struct Report {
     pub title: String,
     /// The question. Only HTML shows it.
     pub question: String,
-    /// The answer, in a few short sentences.
+    /// The answer, in a few short sentences. If it lists several results, each has a line.
     pub answer: String,
     /// What was simulated.
     pub setup: String,

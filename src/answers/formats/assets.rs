@@ -14,7 +14,7 @@ pub(super) struct Asset {
 /// The style sheet.
 pub(super) const STYLE: Asset = Asset {
     text: include_str!("assets/page.css"),
-    checksum: "Nn0oP9YsH4pVzoogmO8Cge6x0736+38Z9ws5U4AaL/0=",
+    checksum: "ullNQdrikTpJt9mLH/E4sNj8BMI45w9XGn+MSsCAyWs=",
     licence: "",
 };
 
@@ -44,7 +44,7 @@ pub(super) const SCRIPTS: [Asset; 3] = [
             include_str!("assets/draw.js"),
             include_str!("assets/page.js"),
         ),
-        checksum: "XzdMdZojRKOzWCxhHDcaDpx9nvljw7z80A0xNzoL67U=",
+        checksum: "0FtGTXsg4IdXNbo2oqAWjcEEB98Db8YgswVt+b1k3aw=",
         licence: "",
     },
 ];

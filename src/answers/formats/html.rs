@@ -69,14 +69,17 @@ fn write_header(out: &mut String, report: &Report) {
         write_paragraph(out, "name", &report.title);
         write_element(out, "h1", "", &report.question);
     }
-    write_paragraph(out, "answer", &with_attached_units(&report.answer));
+    let class = if report.answer.contains('\n') { "answer lines" } else { "answer" };
+    write_paragraph(out, class, &with_attached_units(&report.answer));
     write_paragraph(out, "setup", &with_attached_units(&report.setup));
     out.push_str("<noscript><p class=\"note\">The charts need JavaScript.</p></noscript>\n</header>\n");
 }
 
 /// Prevents line breaks between a number and its unit.
 fn with_attached_units(text: &str) -> String {
-    words(text).iter().map(|word| word.replace(' ', "\u{a0}")).collect::<Vec<_>>().join(" ")
+    let line =
+        |line| words(line).iter().map(|word| word.replace(' ', "\u{a0}")).collect::<Vec<_>>().join(" ");
+    text.lines().map(line).collect::<Vec<_>>().join("\n")
 }
 
 /// Writes a block. Each block of a page has another `number`.

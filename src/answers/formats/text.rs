@@ -8,7 +8,8 @@ pub(crate) const WIDTH: usize = 80;
 
 /// Formats the answer and the overview of a report, and with `all` also its details.
 pub(crate) fn to_text(report: &Report, all: bool) -> String {
-    let mut parts = vec![sentence_lines(&report.answer) + &sentence_lines(&report.setup)];
+    let mut parts =
+        vec![report.answer.lines().chain([&*report.setup]).map(sentence_lines).collect::<String>()];
     parts.extend(report.overview.iter().map(block_text));
     for section in report.details.iter().filter(|_| all) {
         let blocks: Vec<String> = section.blocks.iter().map(block_text).collect();

@@ -1,5 +1,10 @@
 // Lines over an axis.
 
+/** A line gets its name only where the others are this many pixels away. */
+const MIN_ROOM_FOR_NAME = 12;
+/** Half the height of a label, in pixels. */
+const TRACE_STEP = 7;
+
 function drawCurves({x, y, curves, vertical_lines: lines}, width) {
   const shown = curves
     .map((curve) => ({
@@ -63,7 +68,7 @@ function drawCurves({x, y, curves, vertical_lines: lines}, width) {
             y1: "1",
             y2: "2",
             fill: styles[index].stroke,
-            fillOpacity: 0.16,
+            fillOpacity: Math.min(0.16, 0.5 / shown.length), // Bands add up where they overlap.
             curve: curve.stepped ? "step-after" : "linear",
           }),
       ),
@@ -71,6 +76,7 @@ function drawCurves({x, y, curves, vertical_lines: lines}, width) {
       ...curvesToDraw
         .map((curve, index) => curveMarks(curve, styles[index], haveSymbols ? index / shown.length : 0))
         .flat(),
+      ...nameMarks(curvesToDraw, styles, xScale, yScale),
       ...curveTips(curvesToDraw, x, y),
       tooltips(
         labels.lines.map((line) => ({
@@ -114,6 +120,46 @@ function curveMarks(curve, style, shift) {
     );
   else if (count <= 14 && !curve.stepped) marks.push(Plot.dot(curve.points, {x: "0", y: "1", r: 4, fill: style.stroke}));
   return marks;
+}
+
+/** Writes the name of each line beside it, as far from the other lines as possible. */
+function nameMarks(curves, styles, xScale, yScale) {
+  if (curves.length < 2 || curves.some((curve) => curve.stepped)) return [];
+  const traces = curves.map((curve) => trace(curve.points.map(([a, b]) => [xScale.toPixel(a), yScale.toPixel(b)])));
+  const names = withoutCommonWord(curves.map((curve) => curve.name));
+  const labels = traces.flatMap((pixels, index) => {
+    const others = traces.filter((_, other) => other !== index).flat();
+    const candidates = pixels.map(([px, py]) => ({
+      px,
+      py,
+      x: xScale.toPixel.invert(px),
+      y: yScale.toPixel.invert(py),
+      room: d3.min(others, ([ox, oy]) => Math.hypot(ox - px, oy - py)) ?? Infinity,
+      text: shorten(names[index], 200),
+      fill: styles[index].stroke,
+    }));
+    // A name beside two lines would mislead. The legend has all names.
+    return d3.sort(candidates, (label) => -label.room).filter((label) => label.room >= MIN_ROOM_FOR_NAME);
+  });
+  const [[left, right], [bottom, top]] = [xScale.range, yScale.range];
+  const obstacles = traces.flat().map(([px, py]) => [px - 1, py - 1, px + 1, py + 1]);
+  const placed = placeLabels(labels, {left, right, top, bottom}, obstacles, NEAR_OFFSETS);
+  return placed.map((label) => labelMark(label, label.fill));
+}
+
+/** `1s` and `2s` for `interval 1s` and `interval 2s`. */
+function withoutCommonWord(names) {
+  const start = `${names[0].split(" ")[0]} `;
+  return names.every((name) => name.startsWith(start)) ? names.map((name) => name.slice(start.length)) : names;
+}
+
+/** Pixels along a line, close enough together that no label fits between them. */
+function trace(corners) {
+  const between = (from, to) =>
+    d3
+      .range(0, 1, TRACE_STEP / Math.hypot(to[0] - from[0], to[1] - from[1]))
+      .map((share) => from.map((start, axis) => start + share * (to[axis] - start)));
+  return [...d3.pairs(corners, between).flat(), ...corners.slice(-1)];
 }
 
 /** Keeps only the first, last, lowest and highest point of each pixel column. The line looks the same. */

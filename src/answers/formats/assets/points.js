@@ -107,20 +107,7 @@ function drawPoints({x, y, points, goal}, width) {
           ),
         ),
       ),
-      ...labels.map((label) =>
-        Plot.text([label], {
-          x: "x",
-          y: "y",
-          text: "text",
-          dx: label.dx,
-          dy: label.dy,
-          textAnchor: label.textAnchor,
-          fontSize: 12,
-          stroke: "var(--paper)",
-          strokeWidth: 4,
-          fill: "var(--ink)",
-        }),
-      ),
+      ...labels.map((label) => labelMark(label, "var(--ink)")),
       tooltips(
         rows.map((row) => ({
           x: row.x,

@@ -170,29 +170,34 @@ function tooltips(points, pointer = Plot.pointer) {
   return Plot.tip(points, pointer({x: "x", y: "y", title: "title", maxRadius: 32, ...TOOLTIP}));
 }
 
-/** Places labels so that they do not overlap. A label for which there is no space is left out. */
-function placeLabels(labels, {left, right, top, bottom}, obstacles = []) {
+/** Where a label can be, in pixels from its point, and which of its ends is there. The best place comes first. */
+const NEAR_OFFSETS = [
+  [8, -10, "start"],
+  [-8, -10, "end"],
+  [8, 11, "start"],
+  [-8, 11, "end"],
+  [10, 0, "start"],
+  [-10, 0, "end"],
+  [0, -15, "middle"],
+  [0, 15, "middle"],
+];
+const FAR_OFFSETS = [
+  [14, -26, "start"],
+  [-14, -26, "end"],
+  [14, 26, "start"],
+  [-14, 26, "end"],
+  [0, -40, "middle"],
+  [0, 40, "middle"],
+];
+
+/** Places labels so that they do not overlap. A label for which there is no space is left out, and so is a repeated one. */
+function placeLabels(labels, {left, right, top, bottom}, obstacles, offsets = [...NEAR_OFFSETS, ...FAR_OFFSETS]) {
   const occupied = [...obstacles];
   const overlaps = (a, b) => a[0] < b[2] && b[0] < a[2] && a[1] < b[3] && b[1] < a[3];
   const placed = [];
   for (const label of labels) {
+    if (placed.some((other) => other.text === label.text)) continue;
     const width = textWidth(label.text);
-    const offsets = [
-      [8, -10, "start"],
-      [-8, -10, "end"],
-      [8, 11, "start"],
-      [-8, 11, "end"],
-      [10, 0, "start"],
-      [-10, 0, "end"],
-      [0, -15, "middle"],
-      [0, 15, "middle"],
-      [14, -26, "start"],
-      [-14, -26, "end"],
-      [14, 26, "start"],
-      [-14, 26, "end"],
-      [0, -40, "middle"],
-      [0, 40, "middle"],
-    ];
     for (const [dx, dy, textAnchor] of offsets) {
       const begin = label.px + dx - (textAnchor === "end" ? width : textAnchor === "middle" ? width / 2 : 0);
       const box = [begin, label.py + dy - 7, begin + width, label.py + dy + 7];
@@ -210,6 +215,13 @@ function placeLabels(labels, {left, right, top, bottom}, obstacles = []) {
     }
   }
   return placed;
+}
+
+/** Draws a label that `placeLabels` has placed. */
+function labelMark(label, fill) {
+  const {dx, dy, textAnchor} = label;
+  const halo = {stroke: "var(--paper)", strokeWidth: 4};
+  return Plot.text([label], {x: "x", y: "y", text: "text", dx, dy, textAnchor, fontSize: 12, fill, ...halo});
 }
 
 /** The legend entry for the arrow of an upper limit. */
