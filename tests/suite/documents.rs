@@ -59,7 +59,7 @@ const NOT_RUN: [(&str, &str); 16] = [
 /// The start of each command that takes more than a few seconds.
 const LONG: [&str; 10] = [
     "hbsim compare cluster.toml",
-    "hbsim compare same-crashes",
+    "hbsim compare which-topology",
     "hbsim compare systems",
     "hbsim run cassandra",
     "hbsim run etcd-raft --set",

@@ -9,7 +9,7 @@ const COMMANDS = {
     ["first", "split-brain", "gossip", "isolated-leader", "bad-hour"].map((name) => [name, `run ${name}`]),
   ),
   sweep: "sweep interval-timeout --replications 2",
-  compare: "compare same-crashes --nodes 60 --replications 2",
+  compare: "compare same-heartbeats --nodes 60 --replications 2",
   topologies: "compare gossip --topologies --nodes 30 --replications 4",
   tune: "tune kafka-consumer --detect '< 40s' --false-positives '< 1/month'",
 };

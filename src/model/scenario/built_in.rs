@@ -100,6 +100,7 @@ const SUBJECTS: &[Subject] = &[
     Subject {
         heading: "Topologies",
         scenarios: built_in![
+            "topologies/which-topology",
             "topologies/pull",
             "topologies/peers",
             "topologies/gossip",
@@ -120,17 +121,6 @@ const SUBJECTS: &[Subject] = &[
             "clients/circuit-breaker",
             "clients/paused-lease-holder",
             "clients/fencing",
-        ],
-    },
-    Subject {
-        heading: "The same crashes in six topologies",
-        scenarios: built_in![
-            "topologies/same-crashes/centralized",
-            "topologies/same-crashes/pull",
-            "topologies/same-crashes/peers",
-            "topologies/same-crashes/gossip",
-            "topologies/same-crashes/swim",
-            "topologies/same-crashes/hierarchical",
         ],
     },
     Subject {
@@ -201,6 +191,7 @@ pub(crate) const SWEEPS: &[BuiltIn] = built_in![
     "sweeps/failed-requests",
     "sweeps/phi-threshold",
     "sweeps/detectors",
+    "sweeps/cluster-size",
 ];
 
 /// Conditions, from the best to the worst.
@@ -223,7 +214,7 @@ const OTHER_PRODUCT_NAMES: &[(&str, &str)] = &[
 ];
 
 impl BuiltIn {
-    /// What users call it: its path without the subject, such as `gc-pauses` or `same-crashes/gossip`.
+    /// What users call it: its path without the subject, such as `gc-pauses` or `same-heartbeats/chen`.
     pub fn name(&self) -> &'static str {
         self.path.split_once('/').map_or(self.path, |(_, name)| name)
     }
@@ -271,8 +262,8 @@ pub fn all_scenarios() -> impl Iterator<Item = &'static BuiltIn> {
     examples().chain(SYSTEMS)
 }
 
-/// The scenarios of a group that is meant to be compared: `systems`, `same-crashes` or `same-heartbeats`. A subject is
-/// no such group, because its scenarios differ in everything.
+/// The scenarios of a group that is meant to be compared: `systems` or `same-heartbeats`. A subject is no such
+/// group, because its scenarios differ in everything.
 pub(crate) fn scenarios_in(group: &str) -> impl Iterator<Item = &'static BuiltIn> {
     let is_in = move |name: &str| name.split_once('/').is_some_and(|(folder, _)| folder == group);
     let systems = SYSTEMS.iter().filter(move |system| is_in(system.path));
@@ -332,7 +323,7 @@ mod tests {
     fn a_folder_name_selects_its_scenarios() {
         let named = |folder| scenarios_in(folder).map(BuiltIn::name).collect::<Vec<_>>();
         assert_eq!(named("systems").len(), SYSTEMS.len());
-        assert_eq!(named("same-crashes").len(), 6);
+        assert_eq!(named("same-heartbeats").len(), 8);
         for no_group in ["sweeps", "conditions", "faults", ""] {
             assert!(named(no_group).is_empty(), "{no_group}");
         }

@@ -8,17 +8,14 @@ use crate::program::{hbsim, hbsim_ok, hbsim_with_input, project, scratch, utf8};
 
 #[test]
 fn the_table_has_a_row_for_each_scenario() {
-    // A crash within a minute, so that the test is fast.
-    let short = ["--set", "duration=70s", "--set", "faults.0.at={between=[\"31s\",\"40s\"]}"];
-    let table =
-        hbsim_ok(&[&["compare", "same-crashes", "--all", "--replications", "2"], &short[..]].concat()).stdout;
-    for words in ["All scenarios have the same 10 crashes.", " ±", "Use --replications 10 or more"] {
+    let table = hbsim_ok(&["compare", "same-heartbeats", "--all", "--replications", "2"]).stdout;
+    for words in ["All scenarios have the same 40 crashes.", " ±", "Use --replications 10 or more"] {
         assert!(table.contains(words), "{words}\n{table}");
     }
-    for topology in ["centralized", "pull", "peers", "gossip", "swim", "hierarchical"] {
-        for words in ["10/10", "B/s", "digest "] {
-            let has_row = table.lines().any(|line| line.starts_with(topology) && line.contains(words));
-            assert!(has_row, "{topology} {words}\n{table}");
+    for detector in ["timeout", "misses", "phi-normal", "chen", "bertier", "percentile"] {
+        for words in ["40/40", "B/s", "digest "] {
+            let has_row = table.lines().any(|line| line.starts_with(detector) && line.contains(words));
+            assert!(has_row, "{detector} {words}\n{table}");
         }
     }
     assert!(table.lines().all(|line| line.chars().count() <= 80), "{table}");

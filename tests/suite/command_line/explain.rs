@@ -83,9 +83,9 @@ const MIN_AGREEING: &[(&str, usize)] = &[
     ("hierarchical", 3),
     ("leader", 1),
     ("peers", 3),
-    ("same-crashes/centralized", 3),
-    ("same-crashes/gossip", 1),
-    ("same-crashes/swim", 1),
+    ("which-topology", 3),
+    ("gossip", 1),
+    ("swim", 1),
 ];
 
 #[test]
