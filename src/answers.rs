@@ -47,7 +47,7 @@ pub(crate) use run::RunReport;
 pub(crate) use run::chart_data::ChartData;
 pub(crate) use run::files::RunFiles;
 pub(crate) use setup::few_runs_remark;
-pub(crate) use sweep::{CellColumns, CellRow, SweepReport};
+pub(crate) use sweep::{CellColumns, CellRow, LOAD_METRICS, SweepReport};
 pub(crate) use timeline::{Replay, Timeline};
 pub(crate) use topologies::TopologiesReport;
 pub(crate) use trace::Trace;

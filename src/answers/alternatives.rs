@@ -19,7 +19,7 @@ use crate::model::metrics::Metric;
 pub(super) use clients::FAILED_PER_MONTH;
 
 /// The metrics that are shown of each alternative.
-const MAIN_METRICS: [Metric; 23] = [
+const MAIN_METRICS: [Metric; 26] = [
     Metric::FollowedNodes,
     Metric::Detected,
     Metric::Undetected,
@@ -34,6 +34,9 @@ const MAIN_METRICS: [Metric; 23] = [
     Metric::StuckDown,
     MESSAGES.metric,
     BYTES.metric,
+    BUSIEST_MESSAGES.metric,
+    BUSIEST_BYTES.metric,
+    Metric::QueueWaitMean,
     Metric::RepeatedRestarts,
     Metric::Failovers,
     Metric::UnfinishedFailovers,
@@ -56,10 +59,12 @@ const SUMS_PER_RUN: [Metric; 6] = [
 ];
 
 /// The part of a summary that is shown. A sweep keeps it for thousands of cells.
+#[derive(Clone)]
 pub(super) struct MainMetrics {
     replications: u32,
     has_estimated_faults: bool,
     has_too_short_timeout: bool,
+    pub(super) is_overloaded: bool,
     estimates: Vec<(Metric, Estimate)>,
 }
 
@@ -72,6 +77,7 @@ impl MainMetrics {
             replications: summary.replications,
             has_estimated_faults: summary.has_estimated_faults,
             has_too_short_timeout: summary.has_too_short_timeout,
+            is_overloaded: summary.is_overloaded,
             estimates: shown.into_iter().chain(SUMS_PER_RUN.map(per_run)).flatten().collect(),
         }
     }
@@ -93,6 +99,11 @@ impl MainMetrics {
         !self.has_any(Metric::FalsePositives) && !self.has_any(PER_MONTH.metric)
     }
 
+    /// Whether some node needs time to handle a message.
+    pub(super) fn has_queues(&self) -> bool {
+        self.estimate(Metric::QueueWaitMean).is_some()
+    }
+
     /// Whether a count is above zero.
     fn has_any(&self, metric: Metric) -> bool {
         self.value(metric).is_some_and(|count| count > 0.0)
@@ -100,6 +111,7 @@ impl MainMetrics {
 }
 
 /// A scenario or a setting, with its results.
+#[derive(Clone)]
 pub(super) struct Alternative {
     /// Its name in a sentence.
     pub(super) name: String,
@@ -113,6 +125,7 @@ pub(super) struct Alternative {
 }
 
 /// The alternatives that are compared. Other functions refer to them by their index.
+#[derive(Clone)]
 pub(super) struct Alternatives<'a> {
     /// `scenario` or `setting`.
     pub(super) noun: &'static str,
@@ -155,6 +168,16 @@ pub(super) const MESSAGES: Criterion =
     Criterion { metric: Metric::MessagesPerSecond, label: "messages per second", format: short_number };
 pub(super) const BYTES: Criterion =
     Criterion { metric: Metric::BytesPerSecond, label: "bytes per second", format: byte_rate };
+pub(super) const BUSIEST_MESSAGES: Criterion = Criterion {
+    metric: Metric::BusiestNodeMessagesPerSecond,
+    label: "messages per second of the busiest node",
+    format: short_number,
+};
+pub(super) const BUSIEST_BYTES: Criterion = Criterion {
+    metric: Metric::BusiestNodeBytesPerSecond,
+    label: "traffic of the busiest node",
+    format: byte_rate,
+};
 
 /// The lowest or highest value of a criterion, and the alternatives that do not differ measurably from it.
 struct Extreme {
@@ -163,6 +186,15 @@ struct Extreme {
 }
 
 impl Alternatives<'_> {
+    /// The same alternatives, but those that are overloaded have no results. Theirs would hide all other differences.
+    pub(super) fn without_overload(&self) -> Self {
+        let mut healthy = self.clone();
+        for one in healthy.all.iter_mut().filter(|one| one.metrics.is_overloaded) {
+            one.metrics.estimates.clear();
+        }
+        healthy
+    }
+
     /// How fast, how often wrong, at what cost.
     pub(super) fn answer(&self) -> String {
         let warning = |metric: Metric, text: &str| {
@@ -448,6 +480,9 @@ impl Alternatives<'_> {
         let axis = match criterion.metric {
             Metric::DetectionMean => time_axis(criterion.label),
             Metric::BytesPerSecond => NumberAxis { unit: AxisUnit::ByteRate, ..number_axis("traffic") },
+            Metric::BusiestNodeBytesPerSecond => {
+                NumberAxis { unit: AxisUnit::ByteRate, ..number_axis(criterion.label) }
+            }
             _ => number_axis(criterion.label),
         };
         axis.fitted_to(

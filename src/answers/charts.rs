@@ -1,6 +1,6 @@
 //! Shared parts of all report pages: axes, and estimates as text or as error bars.
 
-use crate::answers::formats::chart::{AxisUnit, ErrorBar, NumberAxis};
+use crate::answers::formats::chart::{AxisUnit, BandPoint, Curve, ErrorBar, NumberAxis};
 use crate::base::statistics::{Estimate, Interval};
 use crate::base::units::numbers::round_to_two_digits;
 use crate::base::units::range::MinMax;
@@ -54,6 +54,25 @@ pub(in crate::answers) fn error_bar(
         low: low.filter(|_| !is_bound),
         high,
     }
+}
+
+/// A curve through estimates at these positions, with their intervals as a band.
+pub(in crate::answers) fn curve_through(
+    name: String,
+    estimates: impl Iterator<Item = (f64, Estimate)>,
+) -> Curve {
+    let mut curve = Curve { name, ..Curve::default() };
+    for (position, estimate) in estimates {
+        let [x, y] = [position, plotted_value(estimate)].map(round_for_chart);
+        if is_bound(estimate) {
+            curve.upper_limits.push([x, y]);
+        } else {
+            curve.points.push([x, y]);
+            let band = |range: MinMax| BandPoint { x, low: range.min, high: range.max };
+            curve.band.extend(finite_interval(estimate.interval).map(band));
+        }
+    }
+    curve
 }
 
 /// Whether no event was seen and only an upper limit is known.

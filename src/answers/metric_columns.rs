@@ -27,6 +27,8 @@ pub struct Summary {
     pub(crate) has_estimated_faults: bool,
     /// Whether living nodes are declared dead between two heartbeats.
     pub(crate) has_too_short_timeout: bool,
+    /// Whether some node gets more messages than it can handle.
+    pub(crate) is_overloaded: bool,
     /// The digest of all runs.
     pub(crate) digest: Digest,
 }
@@ -46,11 +48,19 @@ impl Summary {
     pub(crate) fn of(scenario: &Scenario, records: &[RunRecord]) -> Summary {
         let mut digest = Digest::default();
         records.iter().for_each(|record| digest.add_digest(record.digest));
+        let estimates = Estimates::of(records);
+        // Below its limit, a node handles all messages of an interval within that interval. Above, the queue may take longer
+        // than a run to fill.
+        let is_overloaded = estimates.value(Metric::QueueWaitMean).is_some_and(|wait| {
+            wait > scenario.heartbeat_timing().interval.seconds()
+                || estimates.total(Metric::MessagesDropped) > 0.0
+        });
         Summary {
             name: scenario.name.clone(),
             seed: scenario.seed,
             replications: records.len() as u32,
-            estimates: Estimates::of(records),
+            estimates,
+            is_overloaded,
             calculated: wrong_opinions_per_pair_day(scenario),
             has_estimated_faults: scenario.has_estimated_faults(),
             has_too_short_timeout: scenario.has_too_short_timeout(),

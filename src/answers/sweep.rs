@@ -1,14 +1,25 @@
 //! The results of a sweep: a row for each cell, with a column for each swept key.
 
+mod charts;
+mod keys;
 mod report;
+mod size;
 
 pub(crate) use report::SweepReport;
 
 use super::Summary;
 use crate::answers::formats::column_name;
 use crate::base::units::numbers::exact_seconds;
-use crate::model::metrics::RunRecord;
+use crate::model::metrics::{Metric, RunRecord};
 use crate::model::scenario::Scenario;
+
+/// A sweep over the size of the cluster is about these metrics, so its CSV has them without `--all-columns`.
+pub(crate) const LOAD_METRICS: [Metric; 4] = [
+    Metric::BusiestNodeMessagesPerSecond,
+    Metric::BusiestNodeBytesPerSecond,
+    Metric::MessagesDropped,
+    Metric::QueueWaitMean,
+];
 
 /// The results of a cell.
 pub(crate) struct CellRow {

@@ -78,16 +78,20 @@ pub(super) fn main_chart(report: &Report) -> Option<&Drawing> {
         .find_map(|block| if let Block::Chart(chart) = block { Some(&chart.drawing) } else { None })
 }
 
-/// The chart of a sweep that follows its trade-off.
+/// The chart of a sweep that follows its main chart.
 fn chart_of_false_positives(report: &Report) -> Option<&Drawing> {
     match &report.overview[..] {
-        [.., Block::Chart(trade_off), Block::Chart(chart)]
-            if matches!(trade_off.drawing, Drawing::Points { .. }) =>
-        {
-            Some(&chart.drawing)
-        }
+        [.., Block::Chart(_), Block::Chart(chart)] => Some(&chart.drawing),
         _ => None,
     }
+}
+
+/// The titles of all charts.
+fn chart_titles(report: &Report) -> Vec<&str> {
+    let blocks = report.overview.iter().chain(report.details.iter().flat_map(|section| &section.blocks));
+    blocks
+        .filter_map(|block| if let Block::Chart(chart) = block { Some(&*chart.title) } else { None })
+        .collect()
 }
 
 /// A text with single spaces.
@@ -108,14 +112,60 @@ fn two_swept_keys_give_a_heatmap_in_the_order_of_their_values() {
 }
 
 #[test]
+fn the_main_chart_has_a_line_for_each_interval_and_no_chart_repeats_the_interval_as_bytes() {
+    let (intervals, timeouts) = ("topology.interval=500ms,1s,2s", "detector.timeout=2100ms,9s");
+    for axes in [[intervals, timeouts], [timeouts, intervals]] {
+        let report = sweep(&axes);
+        let Some(Drawing::Curves { x, curves, .. }) = main_chart(&report) else { panic!("no curves") };
+        assert_eq!(x.label, "timeout");
+        let names: Vec<&str> = curves.iter().map(|curve| &*curve.name).collect();
+        assert_eq!(names, ["interval 500ms", "interval 1s", "interval 2s"]);
+        assert!(!chart_titles(&report).iter().any(|title| title.starts_with("Bytes")));
+    }
+}
+
+#[test]
+fn the_title_of_the_lines_names_only_a_trend_that_all_of_them_have() {
+    for (axes, title) in [
+        (
+            ["topology.interval=1s,2s", "detector.timeout=2100ms,9s"],
+            "There are fewer false positives as timeout grows",
+        ),
+        (
+            ["topology.interval=1s,2s", "network.loss=0.05,0.3"],
+            "There are more false positives as loss grows",
+        ),
+        (["topology.interval=100ms,2s", "detector.timeout=2100ms,9s"], "No false positive was seen"),
+    ] {
+        let report = sweep(&axes);
+        assert!(chart_titles(&report)[0].starts_with(title), "{axes:?}: {:?}", chart_titles(&report));
+    }
+}
+
+#[test]
+fn the_whole_run_is_drawn_only_if_it_has_more_than_the_first_partition() {
+    let partition = "{kind='partition',isolate='n0',at='30s',for='10s'}";
+    for (others, is_drawn) in [("", false), (",{kind='partition',isolate='n0',at='100s',for='10s'}", true)] {
+        let report = run_report(SMALL, &["network.loss=0.0", &format!("faults=[{partition}{others}]")]);
+        assert!(matches!(main_chart(&report), Some(Drawing::Lanes { .. })), "{others}");
+        let titles = chart_titles(&report);
+        assert_eq!(
+            titles.iter().any(|title| title.starts_with("The cluster declares")),
+            is_drawn,
+            "{titles:?}"
+        );
+    }
+}
+
+#[test]
 fn upper_limits_are_not_part_of_a_curve_and_constant_traffic_is_not_drawn() {
     let report = sweep(&["detector.timeout=1500ms,2500ms,9s,12s"]);
     let Some(Drawing::Curves { curves, .. }) = chart_of_false_positives(&report) else { panic!("no curves") };
     let positions = |points: &[[f64; 2]]| points.iter().map(|[x, _]| *x).collect::<Vec<_>>();
     assert_eq!(positions(&curves[0].points), [1.5, 2.5]);
     assert_eq!(positions(&curves[0].upper_limits), [9.0, 12.0]);
-    let mut blocks = report.details.iter().flat_map(|section| &section.blocks);
-    assert!(!blocks.any(|block| matches!(block, Block::Chart(chart) if chart.title.starts_with("Bytes"))));
+    assert!(matches!(main_chart(&report), Some(Drawing::Points { .. })));
+    assert!(!chart_titles(&report).iter().any(|title| title.starts_with("Bytes")));
 }
 
 #[test]

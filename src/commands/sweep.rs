@@ -7,12 +7,14 @@ use super::{Detail, ScenarioInput, Session, Workspace};
 use crate::analysis::runner::{Journal, Plan, PrecisionGoal, Runner, Shard};
 use crate::answers::formats::{DataTable, DataWriter, Remark, Report};
 use crate::answers::{
-    CellColumns, CellRow, CsvColumns, SweepReport, conditions_notes, few_runs_remark, write_scenario,
+    CellColumns, CellRow, CsvColumns, LOAD_METRICS, SweepReport, conditions_notes, few_runs_remark,
+    write_scenario,
 };
 use crate::base::config::Assignment;
 use crate::base::error::Error;
 use crate::base::units::numbers::counted;
 use crate::engine::outcome::digest::Digest;
+use crate::model::scenario::NODES;
 use crate::model::sweep::Sweep;
 
 pub(crate) struct SweepCommand {
@@ -114,6 +116,9 @@ impl SweepCommand {
         let (plan, columns) = (&self.plan, self.columns());
         let (mut report, mut csv) = (SweepReport::new(plan.cells()), CsvColumns::new(columns.names()));
         plan.columns().iter().for_each(|key| csv.include(key));
+        if plan.axes().iter().any(|axis| axis.path == NODES) {
+            LOAD_METRICS.iter().for_each(|metric| csv.include(metric.name()));
+        }
         let (mut rows, mut fewest_runs) = (Vec::new(), u32::MAX);
         let keeps_rows = workspace.detail == Detail::Everything;
         let totals = self.summarise_cells(workspace, &mut |row| {

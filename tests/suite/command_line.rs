@@ -1,5 +1,6 @@
 //! The commands and options of `hbsim`.
 
+mod cluster_size;
 mod compare;
 mod conditions;
 mod csv_columns;

@@ -1,5 +1,6 @@
 //! Charts with a mark for each alternative.
 
+use super::tables::OVERVIEW_ROWS;
 use super::{Alternatives, Criterion, DETECTION, evenly_spaced};
 use crate::answers::charts::{
     error_bar, finite_interval, format_estimate, is_bound, plotted_value, round_for_chart,
@@ -8,7 +9,7 @@ use crate::answers::formats::chart::{Chart, Drawing, NumberAxis, ScatterPoint};
 
 const MAX_BARS: usize = 80;
 const MAX_POINTS: usize = 600;
-/// With more points than this, only some of the best have a label.
+/// With more points than this, only some of the best have a label. The table has them, too.
 const MAX_LABELS: usize = 12;
 
 impl Alternatives<'_> {
@@ -27,8 +28,8 @@ impl Alternatives<'_> {
         Some(Chart { title: self.finding(criterion)?, summary, drawing })
     }
 
-    /// False positives against detection time, if both differ.
-    pub(in crate::answers) fn trade_off(&self) -> Option<Chart> {
+    /// False positives against detection time, if both differ. Alternatives with the same `group` have the same colour.
+    pub(in crate::answers) fn trade_off(&self, group: &dyn Fn(usize) -> String) -> Option<Chart> {
         let (criterion, best) = (self.false_positives(), self.best_trade_offs());
         if !self.has_trade_off() {
             return None;
@@ -37,8 +38,10 @@ impl Alternatives<'_> {
             [evenly_spaced(&self.indices(), MAX_POINTS), evenly_spaced(&best, MAX_POINTS)].concat();
         shown.sort_unstable();
         shown.dedup();
-        let labelled =
-            if shown.len() <= MAX_LABELS { shown.clone() } else { evenly_spaced(&best, MAX_LABELS / 2) };
+        let labelled = match shown.len() <= MAX_LABELS {
+            true => shown.clone(),
+            false => evenly_spaced(&evenly_spaced(&best, OVERVIEW_ROWS), MAX_LABELS / 2),
+        };
         let point = |index: usize| {
             let (detection, wrong) = (self.estimate(index, DETECTION)?, self.estimate(index, criterion)?);
             Some(ScatterPoint {
@@ -47,7 +50,7 @@ impl Alternatives<'_> {
                 y: round_for_chart(plotted_value(wrong)),
                 y_range: finite_interval(wrong.interval).filter(|_| !is_bound(wrong)),
                 is_bound: is_bound(wrong),
-                group: String::new(),
+                group: group(index),
                 tooltip: self.tooltip(index),
                 on_front: best.contains(&index),
                 label: if labelled.contains(&index) { self.all[index].name.clone() } else { String::new() },

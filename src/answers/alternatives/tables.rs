@@ -1,8 +1,8 @@
 //! Tables with a row for each alternative.
 
 use super::{
-    Alternative, Alternatives, BYTES, Criterion, DETECTION, FAILED_PER_MONTH, MESSAGES, PER_RUN,
-    evenly_spaced,
+    Alternative, Alternatives, BUSIEST_BYTES, BUSIEST_MESSAGES, BYTES, Criterion, DETECTION,
+    FAILED_PER_MONTH, MESSAGES, PER_RUN, evenly_spaced,
 };
 use crate::answers::charts::{format_estimate, is_bound, value_or_limit, with_margin};
 use crate::answers::formats::{Block, ReportTable, Section};
@@ -12,7 +12,7 @@ use crate::base::units::numbers::{format_number, short_duration, short_number, s
 use crate::model::metrics::Metric;
 
 /// The maximum number of rows below the answer, and in the details.
-const OVERVIEW_ROWS: usize = 12;
+pub(super) const OVERVIEW_ROWS: usize = 12;
 const DETAIL_ROWS: usize = 400;
 
 impl Alternatives<'_> {
@@ -24,6 +24,14 @@ impl Alternatives<'_> {
         };
         blocks.extend(self.all.iter().find_map(|one| few_runs_note(one.metrics.replications)));
         blocks
+    }
+
+    /// The table below the answer, with the load of the busiest node instead of all traffic.
+    pub(in crate::answers) fn load_overview(&self, shown: &[usize]) -> Vec<Block> {
+        let costs = [("#busiest node:\nmessages per s", BUSIEST_MESSAGES), ("#its\nbytes", BUSIEST_BYTES)];
+        let table = self.table_with_costs(&evenly_spaced(shown, OVERVIEW_ROWS), costs);
+        let few_runs = self.all.iter().find_map(|one| few_runs_note(one.metrics.replications));
+        [Block::Table(table)].into_iter().chain(few_runs).collect()
     }
 
     fn fewest_failed_overview(&self) -> Vec<Block> {
@@ -104,10 +112,16 @@ impl Alternatives<'_> {
     }
 
     fn main_table(&self, shown: &[usize]) -> ReportTable {
+        self.table_with_costs(shown, [("#messages\nper s", MESSAGES), ("#bytes", BYTES)])
+    }
+
+    /// Detection time, false positives, and two columns with their headings.
+    fn table_with_costs(&self, shown: &[usize], costs: [(&str, Criterion); 2]) -> ReportTable {
+        let [(messages_heading, messages), (bytes_heading, bytes)] = costs;
         let criterion = self.false_positives();
         let mut table = self.table(
             shown,
-            &["#detection\ntime, mean", "#p99", &heading(criterion), "#messages\nper s", "#bytes"],
+            &["#detection\ntime, mean", "#p99", &heading(criterion), messages_heading, bytes_heading],
             |one| {
                 let undetected = one.metrics.value(Metric::Undetected);
                 vec![
@@ -119,8 +133,8 @@ impl Alternatives<'_> {
                     },
                     one.cell(Metric::DetectionP99, |p99| short_duration(p99.value)),
                     one.false_positives(criterion, |rate| value_or_limit(rate, short_number)),
-                    one.cell(MESSAGES.metric, |rate| (MESSAGES.format)(rate.value)),
-                    one.cell(BYTES.metric, |rate| (BYTES.format)(rate.value)),
+                    one.cell(messages.metric, |rate| (messages.format)(rate.value)),
+                    one.cell(bytes.metric, |rate| (bytes.format)(rate.value)),
                 ]
             },
         );

@@ -40,7 +40,7 @@ pub(crate) fn comparison_report(compared: &[ComparedScenario]) -> Report {
 
     let criteria = [DETECTION, scenarios.false_positives(), BYTES, MESSAGES];
     let bars = criteria.into_iter().filter_map(|criterion| scenarios.error_bars(criterion));
-    let mut charts = scenarios.trade_off().into_iter().chain(bars).map(Block::Chart);
+    let mut charts = scenarios.trade_off(&|_| String::new()).into_iter().chain(bars).map(Block::Chart);
     let mut differences = Vec::new();
     for (other, Alternative { name, .. }) in compared.iter().zip(&scenarios.all).skip(1) {
         let unpaired =

@@ -84,6 +84,7 @@ fn check(metric: &str, bound: &str, records: &[RunRecord]) -> ExpectationResult 
     let summary = Summary {
         has_estimated_faults: false,
         has_too_short_timeout: false,
+        is_overloaded: false,
         name: "expectation".to_owned(),
         seed: 1,
         replications: records.len() as u32,

@@ -1,0 +1,108 @@
+//! What a sweep over the size of the cluster says: how much the busiest node has to do, and where it is overloaded.
+
+use super::charts::curves;
+use super::keys::{SweptKey, lines};
+use crate::answers::alternatives::{Alternatives, BUSIEST_BYTES, BUSIEST_MESSAGES, DETECTION};
+use crate::answers::formats::Block;
+use crate::answers::setup::list_text;
+use crate::base::units::numbers::{format_number, sort_by_number};
+
+/// The cells of a sweep as lines from the smallest cluster to the largest.
+pub(super) struct Growth<'a> {
+    settings: &'a Alternatives<'a>,
+    keys: &'a [SweptKey<'a>],
+    size: &'a SweptKey<'a>,
+    lines: Vec<(String, Vec<usize>)>,
+}
+
+impl<'a> Growth<'a> {
+    /// `None` if the sweep does not vary the size.
+    pub(super) fn of(settings: &'a Alternatives<'a>, keys: &'a [SweptKey<'a>]) -> Option<Growth<'a>> {
+        let size = keys.iter().find(|key| key.is_size())?;
+        Some(Growth { settings, keys, size, lines: lines(keys, size) })
+    }
+
+    /// The cells of a line before the first that is overloaded, and the rest.
+    fn split_at_overload<'c>(&self, cells: &'c [usize]) -> (&'c [usize], &'c [usize]) {
+        let is_healthy = |index: &&usize| !self.settings.all[**index].metrics.is_overloaded;
+        cells.split_at(cells.iter().take_while(is_healthy).count())
+    }
+
+    /// Some lines in a sentence. A single line needs no name.
+    fn for_lines(&self, names: &[&str]) -> String {
+        match names.len() {
+            count if count == self.lines.len() => String::new(),
+            _ => format!(" for {}", list_text(names)),
+        }
+    }
+
+    /// Where overload begins, the results without it, and where it cannot begin.
+    pub(super) fn answer(&self) -> String {
+        let overloaded = self.settings.all.iter().filter(|one| one.metrics.is_overloaded).count();
+        let results = match overloaded {
+            0 => Some(self.settings.answer()),
+            all if all == self.settings.all.len() => None,
+            _ => Some(format!(
+                "The following is without overload. {}",
+                self.settings.without_overload().answer()
+            )),
+        };
+        Vec::from_iter(self.overloads().into_iter().chain(results).chain(self.without_limit())).join("\n")
+    }
+
+    /// A sentence for each size at which some lines are overloaded first.
+    fn overloads(&self) -> Vec<String> {
+        let mut limits: Vec<(f64, String, Vec<&str>)> = Vec::new();
+        for (name, cells) in &self.lines {
+            let (healthy, [first, ..]) = self.split_at_overload(cells) else { continue };
+            let nodes = |index: usize| format_number(self.size.number_at(index));
+            let range = match healthy.last() {
+                Some(last) => format!("between {} and {} nodes", nodes(*last), nodes(*first)),
+                None => format!("at {} nodes or fewer", nodes(*first)),
+            };
+            match limits.iter_mut().find(|(_, known, _)| *known == range) {
+                Some((_, _, names)) => names.push(name),
+                None => limits.push((self.size.number_at(*first), range, vec![name])),
+            }
+        }
+        sort_by_number(&mut limits, |(nodes, ..)| *nodes);
+        limits
+            .iter()
+            .map(|(_, range, names)| format!("Overload begins {range}{}.", self.for_lines(names)))
+            .collect()
+    }
+
+    fn without_limit(&self) -> Option<String> {
+        let unlimited =
+            self.lines.iter().filter(|(_, cells)| !self.settings.all[cells[0]].metrics.has_queues());
+        let unlimited: Vec<&str> = unlimited.map(|(name, _)| name.as_str()).collect();
+        (!unlimited.is_empty()).then(|| {
+            format!(
+                "No limit is simulated{}, because a message takes no time to handle.",
+                self.for_lines(&unlimited)
+            )
+        })
+    }
+
+    /// The load of all sizes, or of the largest that works in each line. Then how load and detection time grow
+    /// until overload.
+    pub(super) fn overview(&self) -> Vec<Block> {
+        let largest =
+            |(_, cells): &(_, Vec<usize>)| *self.split_at_overload(cells).0.last().unwrap_or(&cells[0]);
+        let mut blocks = match &self.lines[..] {
+            [(_, cells)] => self.settings.load_overview(cells),
+            lines => {
+                let note = Block::Note(
+                    "Each row has the largest size without overload, if there is one.".to_owned(),
+                );
+                [self.settings.load_overview(&Vec::from_iter(lines.iter().map(largest))), vec![note]].concat()
+            }
+        };
+        let healthy = self.settings.without_overload();
+        let chart = |criterion| curves(&healthy, self.keys, self.size, criterion);
+        blocks.extend(
+            [BUSIEST_MESSAGES, BUSIEST_BYTES, DETECTION].into_iter().filter_map(chart).map(Block::Chart),
+        );
+        blocks
+    }
+}
