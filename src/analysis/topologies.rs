@@ -19,7 +19,7 @@ pub(crate) use variant::Variant;
 
 /// The classic designs. The others elect a leader or watch only a few nodes, so they solve another problem.
 pub(crate) const USUAL_TOPOLOGIES: [&str; 5] = ["centralized", "pull", "gossip", "hierarchical", "swim"];
-/// A search extends a curve at most twice, and then refines it.
+/// After the first round, each one extends a curve or refines it.
 const MAX_ROUNDS: usize = 4;
 /// The crash of the busiest node gets as many runs as fit into these seconds. Its effect is plain in few of them.
 const SECONDS_FOR_BUSIEST: f64 = 1.0;
@@ -65,8 +65,10 @@ impl Target {
 }
 
 /// A rough estimate of the processor time of a comparison.
-pub(crate) fn estimated_seconds(reference: &Scenario, variants: &[Variant]) -> f64 {
-    variants.iter().map(|variant| Curve::estimated_seconds(variant, reference.time_scale().timeout)).sum()
+pub(crate) fn estimated_seconds(variants: &[Variant]) -> f64 {
+    let for_busiest =
+        |variant: &Variant| RunCost::of(&variant.settings.current).seconds(1, 1).max(SECONDS_FOR_BUSIEST);
+    variants.iter().map(|variant| Curve::estimated_seconds(variant) + for_busiest(variant)).sum()
 }
 
 /// Finds the curve of each variant, and crashes its busiest node.

@@ -3,8 +3,8 @@
 mod ranking;
 mod tables;
 
-use super::charts::{finite_interval, is_bound, number_axis, plotted_value, round_for_chart, time_axis};
-use super::formats::chart::{BandPoint, Chart, Curve, Drawing};
+use super::charts::{curve_through, number_axis, time_axis};
+use super::formats::chart::{Chart, Curve, Drawing};
 use super::formats::{Block, Report, Section};
 use super::long_term::ESTIMATED;
 use super::run::WRONG_OPINION_CAUSES;
@@ -49,6 +49,11 @@ impl Row<'_> {
 
     fn is_shown(&self, point: &Point) -> bool {
         point.assignments == self.point.assignments
+    }
+
+    /// Monitors and coordinators, which need machines of their own.
+    fn extra_nodes(&self) -> u32 {
+        self.point.scenario.cluster().non_members()
     }
 
     /// The share of the crashes that are only detected while the busiest node is up; `None` if none is detected at all.
@@ -159,14 +164,8 @@ impl<'a> TopologiesReport<'a> {
         let uncertain = names(&may_be_faster)
             .map(|names| format!("A clearly shorter timeout is not ruled out for {names}."));
         let estimated = reference.has_estimated_faults().then(|| ESTIMATED.to_owned());
-        let sentences = [terms]
-            .into_iter()
-            .chain(never)
-            .chain(undetected)
-            .chain(uncertain)
-            .chain(self.ranking())
-            .chain(estimated);
-        sentences.collect::<Vec<_>>().join(" ")
+        let sentences = [terms].into_iter().chain(never).chain(undetected).chain(uncertain).chain(estimated);
+        [vec![sentences.collect::<Vec<_>>().join(" ")], self.ranking()].concat().join("\n")
     }
 
     /// Says why the false positives differ much where all topologies are about equally fast, if they do.
@@ -224,25 +223,9 @@ impl<'a> TopologiesReport<'a> {
     /// False positives against detection time, with a curve for each topology.
     fn chart(&self) -> Chart {
         let target = self.comparison.target;
+        let point = |point: &Point| Some((detection(point)?.value, point.estimates.get(target.metric)?));
         let curve = |row: &Row<'_>| {
-            let mut curve = Curve { name: row.kind.to_owned(), ..Curve::default() };
-            for (point, _) in row.points() {
-                let Some((time, wrong)) = detection(point).zip(point.estimates.get(target.metric)) else {
-                    continue;
-                };
-                let [x, y] = [time.value, plotted_value(wrong)].map(round_for_chart);
-                if is_bound(wrong) {
-                    curve.upper_limits.push([x, y]);
-                } else {
-                    curve.points.push([x, y]);
-                    curve.band.extend(finite_interval(wrong.interval).map(|range| BandPoint {
-                        x,
-                        low: range.min,
-                        high: range.max,
-                    }));
-                }
-            }
-            curve
+            curve_through(row.kind.to_owned(), row.topology.curve.points.iter().filter_map(point))
         };
         let curves: Vec<Curve> = self.rows.iter().map(curve).collect();
         let heights =

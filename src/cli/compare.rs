@@ -15,8 +15,8 @@ use crate::model::scenario::built_in;
 
 #[derive(Debug, Args)]
 pub(super) struct CompareArguments {
-    /// Scenario files, folders of scenarios, folders of results, or built-in scenarios and groups: same-crashes (six topologies), same-heartbeats (eight detectors), systems (real systems). All are compared with the first one
-    #[arg(required = true, value_name = "SCENARIO")]
+    /// Scenario files, folders of scenarios, folders of results, or built-in scenarios and groups: same-heartbeats (eight detectors), systems (real systems). All are compared with the first one
+    #[arg(required_unless_present = "topologies", value_name = "SCENARIO")]
     scenarios: Vec<String>,
     /// Compare topologies in one scenario, at the same false positives; write it after the scenario [default: centralized,pull,gossip,hierarchical,swim]
     #[arg(long, value_name = "KINDS", num_args = 0..=1, value_delimiter = ',')]
@@ -37,7 +37,7 @@ pub(super) fn compare(arguments: &CompareArguments) -> Result<Status, Error> {
     let changes = overrides.read()?;
     if let Some(topologies) = arguments.topologies.clone() {
         let [source] = &sources[..] else {
-            let help = "name one scenario, and separate topologies by commas: --topologies gossip,swim";
+            let help = "name one scenario first, and separate topologies by commas: my.toml --topologies gossip,swim";
             return Err(Error::invalid("--topologies needs a single scenario").with_help(help));
         };
         let job = Job::prepare(Request::CompareTopologies {

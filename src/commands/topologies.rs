@@ -46,7 +46,7 @@ impl TopologiesCommand {
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
-        let seconds = estimated_seconds(&self.reference, &self.variants);
+        let seconds = estimated_seconds(&self.variants);
         let long = (seconds > LONG).then(|| {
             format!(
                 "this takes {} of processor time; fewer --replications or --topologies take less",

@@ -10,6 +10,7 @@ mod promises;
 mod rates;
 mod shortcuts;
 mod theory;
+mod topologies;
 
 use std::fs;
 use std::ops::Range;

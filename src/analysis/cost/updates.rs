@@ -7,10 +7,11 @@ use crate::model::faults::FaultConfig;
 use crate::model::scenario::Scenario;
 use crate::model::topologies::DetectionModel;
 
-/// The time in which one member learns and passes on that another is suspected, dead, and alive again.
-const SECONDS_PER_SUSPICION: f64 = 2.5e-6;
-/// A member that is cut off suspects about this many others, and is suspected itself.
-const SUSPICIONS_PER_CUT_OFF_MEMBER: f64 = 10.0;
+/// The time in which one member learns and passes on that another is suspected, dead, and alive again. It is
+/// 2.5 µs if there are few suspicions, and 5.5 µs if they are so many that members gossip all the time.
+const SECONDS_PER_SUSPICION: f64 = 4e-6;
+/// A member that is cut off suspects others, and is suspected itself. That costs about as much as this many suspicions.
+const SUSPICIONS_PER_CUT_OFF_MEMBER: f64 = 6.0;
 
 /// The time in one run. It is zero for other topologies.
 pub(super) fn update_seconds(scenario: &Scenario) -> f64 {

@@ -18,13 +18,19 @@ const LONGEST_SHARE: f64 = 0.25;
 /// How many timeouts a topology gets.
 struct Density {
     /// The first ones, in steps from the timeout of the reference.
-    first_steps: &'static [i32],
+    first_steps: &'static [f64],
     /// The further ones in each round.
     further: i32,
+    /// The usual time for all rounds, as a multiple of that for one timeout.
+    cost: f64,
 }
 
-const CHEAP: Density = Density { first_steps: &[-2, -1, 0, 1, 2, 3], further: 5 };
-const SPARSE: Density = Density { first_steps: &[0, 1, 2], further: 2 };
+const CHEAP: Density = Density { first_steps: &[-2.0, -1.0, 0.0, 1.0, 2.0, 3.0], further: 5, cost: 8.0 };
+/// Timeouts that do not change the messages are simulated together. So a further one is cheap, but a further round is not.
+const EXPENSIVE_TOGETHER: Density =
+    Density { first_steps: &[-0.5, 0.0, 0.5, 1.0, 2.0], further: 3, cost: 3.0 };
+/// Each timeout needs a simulation of its own, so the search tries one at a time.
+const EXPENSIVE_ALONE: Density = Density { first_steps: &[0.0, 2.0], further: 1, cost: 4.0 };
 
 /// The results of a topology with several timeouts.
 pub(crate) struct Curve {
@@ -143,12 +149,9 @@ impl Curve {
         (1..=count).map(|steps| from * libm::pow(step, steps.into())).collect()
     }
 
-    /// For the first timeouts, one further round, and the crash of the busiest node.
-    pub(super) fn estimated_seconds(variant: &Variant, timeout: f64) -> f64 {
-        let points = first_timeouts(variant, timeout).len() + density(variant).further as usize;
-        // Timeouts that do not change the messages are simulated together.
-        let simulations = if variant.settings.current.traffic_key().is_some() { points / 2 } else { points };
-        (simulations + 1) as f64 * seconds_for_all_runs(variant)
+    /// A rough estimate of the processor time for all its timeouts.
+    pub(super) fn estimated_seconds(variant: &Variant) -> f64 {
+        density(variant).cost * seconds_for_all_runs(variant)
     }
 }
 
@@ -158,7 +161,11 @@ fn seconds_for_all_runs(variant: &Variant) -> f64 {
 }
 
 fn density(variant: &Variant) -> Density {
-    if seconds_for_all_runs(variant) > EXPENSIVE { SPARSE } else { CHEAP }
+    match variant.settings.current.traffic_key() {
+        _ if seconds_for_all_runs(variant) <= EXPENSIVE => CHEAP,
+        Some(_) => EXPENSIVE_TOGETHER,
+        None => EXPENSIVE_ALONE,
+    }
 }
 
 fn is_too_short(variant: &Variant, timeout: f64) -> bool {
@@ -170,5 +177,5 @@ fn first_timeouts(variant: &Variant, of_reference: f64) -> Vec<f64> {
     let wanted = of_reference.min(LONGEST_SHARE * variant.settings.current.duration.seconds() / STEP);
     let mut longer = std::iter::successors(Some(wanted), |timeout| Some(timeout * STEP));
     let start = longer.find(|timeout| !is_too_short(variant, *timeout)).unwrap_or(wanted);
-    density(variant).first_steps.iter().map(|steps| start * libm::pow(STEP, (*steps).into())).collect()
+    density(variant).first_steps.iter().map(|steps| start * libm::pow(STEP, *steps)).collect()
 }

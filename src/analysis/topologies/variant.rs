@@ -11,7 +11,8 @@ use crate::engine::protocol::Authority;
 use crate::model::scenario::{Scenario, remove_empty_tables, resolve_parameters};
 use crate::model::topologies::{DetectionModel, TopologyConfig};
 
-/// With √N regions, coordinators and the global monitor have about the same load. But real clusters have only so many.
+/// With √N regions, coordinators and the global monitor have about the same load. More than 20 would make the printed
+/// commands hard to read.
 const MAX_REGIONS: u32 = 20;
 /// The longest election timeout is twice the shortest, as in Raft.
 const ELECTION_INTERVALS: [u64; 2] = [3, 6];

@@ -17,16 +17,21 @@ struct Criterion {
     of: fn(&TopologiesReport<'_>, &Row<'_>) -> Bounds,
 }
 
-const CRITERIA: [Criterion; 5] = [
+const CRITERIA: [Criterion; 6] = [
     Criterion { name: "detection time", of: |report, row| report.detection_at_target(row) },
     Criterion { name: "messages", of: |_, row| row.point.bounds(Metric::MessagesPerSecond) },
     Criterion { name: "bytes", of: |_, row| row.point.bounds(Metric::BytesPerSecond) },
+    Criterion { name: "extra nodes", of: |_, row| exactly(row.extra_nodes().into()) },
     Criterion {
         name: "spreading the load",
         of: |_, row| row.point.bounds(Metric::BusiestNodeMessagesPerSecond),
     },
     Criterion { name: "fault tolerance", of: |_, row| row.undetected_without_busiest().unwrap_or(UNKNOWN) },
 ];
+
+fn exactly(value: f64) -> Bounds {
+    Bounds { low: value, value, high: value }
+}
 
 fn seems_lower(one: Bounds, other: Bounds) -> bool {
     CLEAR_FACTOR * one.value < other.value

@@ -11,13 +11,14 @@ use crate::base::units::numbers::{byte_rate, percent, precise_number, short_dura
 use crate::engine::protocol::Authority;
 use crate::model::metrics::Metric;
 
-/// The tables show these metrics, so CSV has them without `--all-columns`.
-const SHOWN_METRICS: [Metric; 5] = [
+/// The comparison is about these metrics, so CSV has them without `--all-columns`.
+const SHOWN_METRICS: [Metric; 6] = [
     Metric::DetectionFirstMean,
     Metric::DetectionAllMean,
     Metric::FalsePositivesPerRun,
     Metric::WrongOpinions,
     Metric::BusiestNodeMessagesPerSecond,
+    Metric::BusiestNodeBytesPerSecond,
 ];
 
 fn cell(estimate: Option<Estimate>, text: impl Fn(Estimate) -> String) -> String {
@@ -48,6 +49,7 @@ impl TopologiesReport<'_> {
                 row.kind.to_owned(),
                 value(row.point, Metric::MessagesPerSecond, short_number),
                 value(row.point, Metric::BytesPerSecond, byte_rate),
+                row.extra_nodes().to_string(),
                 row.topology.busiest_node.clone(),
                 value(row.point, Metric::BusiestNodeMessagesPerSecond, short_number),
                 row.undetected_without_busiest().map_or("-".to_owned(), |share| percent(share.value)),
@@ -67,6 +69,7 @@ impl TopologiesReport<'_> {
             "topology",
             "#messages\nper s",
             "#bytes",
+            "#extra\nnodes",
             "busiest\nnode",
             "#its\nmessages\nper s",
             "#undetected\ncrashes\nif it dies",
@@ -119,9 +122,20 @@ impl TopologiesReport<'_> {
         let row = |(row, point, command): (&Row<'_>, _, &String)| {
             let undetected =
                 row.undetected_without_busiest().map_or(String::new(), |share| precise_number(share.value));
-            (point, vec![row.topology.busiest_node.clone(), undetected, command.clone()])
+            (
+                point,
+                vec![
+                    row.extra_nodes().to_string(),
+                    row.topology.busiest_node.clone(),
+                    undetected,
+                    command.clone(),
+                ],
+            )
         };
-        data_table(&["busiest_node", "undetected_share_without_busiest_node", "command"], shown.map(row))
+        data_table(
+            &["extra_nodes", "busiest_node", "undetected_share_without_busiest_node", "command"],
+            shown.map(row),
+        )
     }
 
     /// `curves.csv`: a row for each timeout of each topology.

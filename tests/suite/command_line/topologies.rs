@@ -82,6 +82,7 @@ fn the_headline_names_only_clear_winners_and_losers() {
         "centralized is best at messages and bytes; among the best at detection time",
         "among the worst at fault tolerance",
         "With gossip and swim, a node counts as dead when most others agree.",
+        "worst at extra nodes",
         "6 regions",
         "left out: [detector]",
     ] {
@@ -178,7 +179,11 @@ fn errors_say_what_cannot_be_compared() {
         let output = compare(arguments);
         assert!(output.code == Some(2) && shows(&output.stderr, words), "{arguments:?}: {}", output.stderr);
     }
-    assert!(shows(&hbsim(&["compare", "first", "pull", "--topologies"]).stderr, "needs a single scenario"));
+    for arguments in
+        [&["compare", "first", "pull", "--topologies"][..], &["compare", "--topologies", "first"]]
+    {
+        assert!(shows(&hbsim(arguments).stderr, "name one scenario first"), "{arguments:?}");
+    }
 }
 
 #[test]

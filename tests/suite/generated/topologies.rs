@@ -1,0 +1,62 @@
+//! A comparison of topologies either says why it is impossible, or has rows that plain runs repeat.
+
+use std::ops::Range;
+
+use super::{Generated, for_each_scenario};
+use crate::csv_table::CsvTable;
+use crate::program::hbsim_with_input;
+
+const AS_TABLE: [&str; 3] = ["--format", "csv", "--all-columns"];
+
+#[test]
+fn plain_runs_repeat_each_row() {
+    check(0..20);
+}
+
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn plain_runs_repeat_each_row_in_many_more_scenarios() {
+    check(20..600);
+}
+
+fn check(seeds: Range<u64>) {
+    let were_compared = for_each_scenario(seeds, Generated::new, compare);
+    let compared = were_compared.iter().filter(|was_compared| **was_compared).count();
+    assert!(5 * compared >= were_compared.len(), "only {compared} of {} were compared", were_compared.len());
+}
+
+/// Returns whether the scenario could be compared.
+fn compare(generated: &Generated) -> bool {
+    let text = generated.text();
+    let output = hbsim_with_input(&text, &[&["compare", "-", "--topologies"][..], &AS_TABLE].concat());
+    if output.code == Some(2) {
+        let reasons = ["without a crash", "cannot have the topology", "too short for the timeouts"];
+        assert!(reasons.iter().any(|reason| output.stderr.contains(reason)), "{}", output.stderr);
+        return false;
+    }
+    assert_eq!(output.code, Some(0), "{}", output.stderr);
+    for row in CsvTable::parse(&output.stdout).rows() {
+        let words = shell_words(row.text("command"));
+        let arguments: Vec<&str> = words.iter().skip(1).map(String::as_str).chain(AS_TABLE).collect();
+        let alone = hbsim_with_input(&text, &arguments);
+        assert_eq!(
+            CsvTable::parse(&alone.stdout).first().text("digest"),
+            row.text("digest"),
+            "{arguments:?}"
+        );
+    }
+    true
+}
+
+/// Splits a command at the spaces outside of single quotes.
+fn shell_words(command: &str) -> Vec<String> {
+    let (mut words, mut is_quoted) = (vec![String::new()], false);
+    for character in command.chars() {
+        match character {
+            '\'' => is_quoted = !is_quoted,
+            ' ' if !is_quoted => words.push(String::new()),
+            other => words.last_mut().expect("there is a word").push(other),
+        }
+    }
+    words
+}
