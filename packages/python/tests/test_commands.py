@@ -3,6 +3,7 @@
 import pickle
 import tomllib
 from collections.abc import Callable
+from datetime import timedelta
 from pathlib import Path
 
 import numpy as np
@@ -20,6 +21,11 @@ PING_LOG = GC_LOG.with_name("ping.log")
     ("function", "command"),
     [
         (lambda: hbsim.run("small.toml", out="out"), "run small.toml"),
+        (lambda: hbsim.run("small.toml", all_columns=True, out="out"), "run small.toml --all-columns"),
+        (
+            lambda: hbsim.run("small.toml", {"timeout": pd.Timedelta(seconds=2.5)}, out="out"),
+            'run small.toml --set timeout="2500ms"',
+        ),
         (
             lambda: hbsim.run(Path("small.toml"), nodes=9, seed=7, replications=3, out=Path("out")),
             "run small.toml --nodes 9 --seed 7 --replications 3",
@@ -45,7 +51,9 @@ PING_LOG = GC_LOG.with_name("ping.log")
             "compare first --topologies pull,swim --nodes 30 --replications 2",
         ),
         (
-            lambda: hbsim.tune("kafka-consumer", detect="40s", false_positives="1/month", survive="9s", out="out"),
+            lambda: hbsim.tune(
+                "kafka-consumer", detect="40s", false_positives="1/month", survive=timedelta(seconds=9), out="out"
+            ),
             "tune kafka-consumer --detect 40s --false-positives 1/month --survive 9s",
         ),
         (
@@ -58,22 +66,48 @@ PING_LOG = GC_LOG.with_name("ping.log")
 def test_files_text_and_report_are_those_of_the_command_line(
     function: Callable[[], hbsim.Results], command: str
 ) -> None:
-    text = command_line(*command.split(), "--all-columns", "--out=expected", "--report=expected.html")
+    text = command_line(*command.split(), "--out=expected", "--report=expected.html")
     results = function()
     assert files_in("out") == files_in("expected")
     *lines, advice_on_options = text.splitlines()
-    assert str(results).splitlines() == lines and "--report" in advice_on_options
+    assert results.text.splitlines() == lines and "--report" in advice_on_options
     assert results.report.html == Path("expected.html").read_text(encoding="utf-8")
-    assert (results.detection_s_p99_low <= results.detection_s_p99).all()
+    assert repr(results) == repr(pd.DataFrame(results))
 
 
 def test_a_sweep_has_a_row_for_each_combination_and_numbers_in_its_columns() -> None:
     values = {"topology.interval": ("500ms", "2s"), "network.loss": np.linspace(0, 0.1, 2)}
-    results = hbsim.sweep("small.toml", values, where="topology.interval < 1s or network.loss > 0")
+    results = hbsim.sweep("small.toml", values, where="topology.interval < 1s or network.loss > 0", all_columns=True)
     assert results[["interval_s", "loss"]].to_numpy().tolist() == [[0.5, 0], [0.5, 0.1], [2, 0.1]]
     theory = 3 - results.interval_s[0] / 2
     assert results.detection_s_mean_low[0] < theory < results.detection_s_mean_high[0]
     assert (results.false_positives_per_node_day_high > results.false_positives_per_node_day).all()
+
+
+@pytest.mark.parametrize(
+    "timeouts",
+    [
+        ["12s", "2500ms", "8s"],
+        [timedelta(seconds=12), pd.Timedelta("2.5s"), np.timedelta64(8, "s")],
+        pd.to_timedelta([12, 2.5, 8], unit="s"),
+        np.array([12_000, 2500, 8000], dtype="timedelta64[ms]"),
+    ],
+)
+def test_swept_durations_sort_by_their_length(timeouts: object) -> None:
+    results = hbsim.sweep("small.toml", {"timeout": timeouts})
+    assert list(results.sort_values("timeout").timeout) == ["2500ms", "8s", "12s"]
+    assert len(results.columns) < 20
+
+
+def test_a_dictionary_is_the_same_as_a_file_in_the_current_folder(folder: Path) -> None:
+    (folder / "latencies.txt").write_text("5ms\n50ms\n")
+    latency = {"network.latency": {"kind": "empirical", "file": "latencies.txt"}}
+    scenario = tomllib.loads((folder / "small.toml").read_text()) | latency
+    from_file = hbsim.run("small.toml", latency, all_columns=True)
+    for _ in ("the first call", "the same call again"):
+        assert hbsim.run(scenario, all_columns=True, out="out").digest.item() == from_file.digest.item()
+    both = hbsim.compare(scenario, scenario | {"name": "other", "seed": 1})
+    assert list(both.scenario) == ["scenario-1", "other"]
 
 
 def test_results_have_all_tables_and_leave_no_files(folder: Path) -> None:
@@ -158,8 +192,9 @@ def test_files_are_not_overwritten() -> None:
     results = hbsim.run("small.toml", out="out")
     with pytest.raises(hbsim.Error, match="(?s)another experiment.*replace=True"):
         hbsim.run("small.toml", seed=2, out="out")
-    assert hbsim.run("small.toml", seed=2, out="out", replace=True).seed.item() == 2
+    assert hbsim.run("small.toml", seed=2, out="out", replace=True, all_columns=True).seed.item() == 2
 
+    hbsim.run("small.toml", seed=3).report.save("report.html")
     results.report.save("report.html")
     assert Path("report.html").read_text(encoding="utf-8") == results.report.html
     with pytest.raises(hbsim.Error, match="small.toml already exists"):

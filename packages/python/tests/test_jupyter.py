@@ -42,7 +42,6 @@ def kernel() -> Iterator[Kernel]:
 
 def test_results_are_shown_as_their_report(kernel: Kernel) -> None:
     shown = kernel.result('hbsim.run("first", nodes=50)')["data"]
-    assert shown["text/plain"].startswith("A crash is detected after")
     assert shown["text/html"].startswith("<iframe") and "A crash is detected after" in shown["text/html"]
     assert "<table" in kernel.result('hbsim.run("first", nodes=50).head()')["data"]["text/html"]
 

@@ -1,6 +1,6 @@
 """Simulates heartbeats: how fast does a cluster notice a dead node, and how often does it evict a healthy one?
 
-Each function runs the command of the same name. A scenario is a TOML file or the name of a built-in one.
+Each function runs the command of the same name. A scenario is a TOML file, a dictionary or the name of a built-in one.
 
     import hbsim
 

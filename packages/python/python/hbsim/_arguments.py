@@ -2,15 +2,22 @@
 
 import json
 import os
-from collections.abc import Iterable, Mapping
+import tempfile
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from datetime import timedelta
+from pathlib import Path
 from typing import TypedDict, get_type_hints
 
 import numpy as np
+import pandas as pd
 
 FileName = str | os.PathLike[str]
 
-Scenario = FileName
-"""A TOML file, or the name of a built-in scenario or real system."""
+Scenario = FileName | Mapping[str, object]
+"""A TOML file, the name of a built-in scenario or real system, or a dictionary with the keys of such a file."""
+
+NANOSECONDS = {"s": 10**9, "ms": 10**6, "us": 10**3, "ns": 1}
 
 Changes = Mapping[str, object]
 """Keys with their new values, such as `{"topology.interval": "2s", "network.loss": 0.01}`."""
@@ -34,6 +41,8 @@ class Options(ScenarioOptions, total=False):
     """Options of `run`, `sweep`, `compare` and `tune`."""
 
     threads: int
+    all_columns: bool
+    """Whether the tables have all metrics with their 95 % intervals, instead of the main ones."""
     out: FileName
     """A folder for the CSV files. An interrupted call with the same folder continues where it has stopped."""
     replace: bool
@@ -50,6 +59,44 @@ def check_names(options: Iterable[str], known: type[ScenarioOptions]) -> None:
             )
 
 
+@contextmanager
+def scenario_names(scenarios: Sequence[Scenario]) -> Iterator[list[str]]:
+    """What the program calls the scenarios. Each dictionary is a file for as long as the context lasts."""
+    with tempfile.TemporaryDirectory(prefix="hbsim-") as scratch:
+
+        def name(number: int, scenario: Scenario) -> str:
+            if not isinstance(scenario, Mapping):
+                return file_name(scenario)
+            file = Path(scratch, "scenario.toml" if len(scenarios) == 1 else f"scenario-{number}.toml")
+            lines = (f"{toml(key)} = {toml(with_absolute_files(value))}\n" for key, value in nested(scenario).items())
+            file.write_text("".join(lines), encoding="utf-8")
+            return str(file)
+
+        yield [name(number, scenario) for number, scenario in enumerate(scenarios, start=1)]
+
+
+def with_absolute_files(value: object) -> object:
+    """A file names others from its own folder, but a dictionary from the current one."""
+    match value:
+        case {"file": str() | os.PathLike() as file, **others}:
+            return {"file": os.path.abspath(file_name(file)), **others}
+        case Mapping():
+            return {key: with_absolute_files(inner) for key, inner in value.items()}
+        case list() | tuple():
+            return [with_absolute_files(inner) for inner in value]
+    return value
+
+
+def nested(scenario: Mapping[str, object]) -> dict[str, object]:
+    """A key with dots is a path, as in `changes`."""
+    tables: dict[str, object] = {}
+    for path, value in scenario.items():
+        key, _, rest = path.partition(".")
+        table = tables.get(key)
+        tables[key] = nested({**(table if isinstance(table, Mapping) else {}), rest: value}) if rest else value
+    return tables
+
+
 def scenario_arguments(changes: Changes | None, options: ScenarioOptions) -> list[str]:
     return [
         *assignments("--set", changes),
@@ -64,7 +111,7 @@ def scenario_arguments(changes: Changes | None, options: ScenarioOptions) -> lis
 
 def option(name: str, value: object) -> list[str]:
     """The option once for each value, and not at all for `None`."""
-    return [f"{name}={value}" for value in each(value)]
+    return [f"{name}={duration(value) if isinstance(value, timedelta) else value}" for value in each(value)]
 
 
 def file_option(name: str, files: object) -> list[str]:
@@ -96,10 +143,12 @@ def assignments(name: str, values: Changes | None) -> list[str]:
 
 
 def toml(value: object) -> str:
-    """A value as TOML on one line. Numbers and lists can be those of NumPy."""
+    """A value as TOML on one line. Numbers, durations and lists can be those of NumPy or pandas."""
     match value:
         case bool() | str():
             return json.dumps(value, ensure_ascii=False)
+        case timedelta() | np.timedelta64():
+            return toml(duration(value))
         case np.generic():
             return toml(value.item())
         case os.PathLike():
@@ -111,3 +160,9 @@ def toml(value: object) -> str:
         case Iterable():
             return "[" + ",".join(toml(inner) for inner in value) + "]"
     raise TypeError(f'{value!r} cannot be a value in a scenario. Use a number, a list, a dict or a text such as "2s"')
+
+
+def duration(value: timedelta | np.timedelta64) -> str:
+    """A duration in the largest unit that needs no fraction: `1500ms`."""
+    nanoseconds = pd.Timedelta(value).value
+    return next(f"{nanoseconds // size}{unit}" for unit, size in NANOSECONDS.items() if nanoseconds % size == 0)

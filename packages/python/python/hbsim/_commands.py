@@ -5,8 +5,10 @@ import json
 import re
 import shutil
 import tempfile
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from concurrent.futures import Executor
+from contextlib import contextmanager
+from datetime import timedelta
 from pathlib import Path
 from typing import Unpack
 
@@ -22,6 +24,7 @@ from ._arguments import (
     file_name,
     option,
     scenario_arguments,
+    scenario_names,
 )
 from ._program import call
 from ._results import Page, Results, read_results
@@ -36,7 +39,8 @@ def run(scenario: Scenario, changes: Changes | None = None, **options: Unpack[Op
 
     hbsim.run("first", {"detector.misses": 2}, nodes=200)
     """
-    return simulate(command("run", [scenario], changes, options, Options), options)
+    with command("run", [scenario], changes, options, Options) as arguments:
+        return simulate(arguments, options)
 
 
 def sweep(
@@ -60,10 +64,106 @@ def sweep(
     With an `executor`, the sweep is split into `shards` tasks. Each has one thread, unless `threads` says otherwise.
     The results are the same as without it.
     """
-    arguments = command("sweep", [scenario], changes, options, Options)
-    arguments += assignments("--sweep", values) + option("--where", where) + option("--precision", precision)
-    if executor is None:
+    with command("sweep", [scenario], changes, options, Options) as arguments:
+        arguments += assignments("--sweep", values) + option("--where", where) + option("--precision", precision)
+        if executor is None:
+            return simulate(arguments, options)
+        return simulate_with(executor, shards, arguments, options)
+
+
+def compare(
+    *scenarios: Scenario,
+    changes: Changes | None = None,
+    topologies: bool | str | Iterable[str] = False,
+    **options: Unpack[Options],
+) -> Results:
+    """Simulates scenarios with the same crashes. The result has a row for each.
+
+    hbsim.compare("same-heartbeats/timeout", "same-heartbeats/chen", nodes=50)
+
+    `tables["differences"]` has their differences from the first one.
+
+    With `topologies`, one scenario gets each of them, and the rows have about the same false positives. `True` stands
+    for the usual five. `tables["curves"]` has all timeouts that were tried.
+
+    hbsim.compare("which-topology", topologies=["centralized", "swim"], nodes=30)
+    """
+    with command("compare", scenarios, changes, options, Options) as arguments:
+        if topologies is True:
+            arguments.append("--topologies")
+        elif topologies:
+            arguments += option("--topologies", ",".join([topologies] if isinstance(topologies, str) else topologies))
         return simulate(arguments, options)
+
+
+def tune(
+    scenario: Scenario,
+    changes: Changes | None = None,
+    *,
+    detect: str | timedelta | None = None,
+    false_positives: str | None = None,
+    survive: str | timedelta | None = None,
+    messages: str | None = None,
+    over: Changes | None = None,
+    **options: Unpack[Options],
+) -> Results:
+    """Reviews the interval and the timeout, and recommends others if they miss a goal.
+
+    hbsim.tune("kafka-consumer", detect="< 40s", false_positives="< 1/quarter")
+
+    The column `setting` names the rows, such as "recommendation" and "current". If no setting meets all goals, there
+    is no recommendation, and `missed_goal` is true. `over` limits the search: {"topology.interval": "1s..5s"}.
+    """
+    with command("tune", [scenario], changes, options, Options) as arguments:
+        arguments += option("--detect", detect) + option("--false-positives", false_positives)
+        arguments += option("--survive", survive) + option("--messages", messages) + assignments("--over", over)
+        return simulate(arguments, options, main_table="settings")
+
+
+def why(scenario: Scenario, changes: Changes | None = None, **options: Unpack[ScenarioOptions]) -> str:
+    """Explains the first wrong opinion, or else the first detection, event by event."""
+    with command("why", [scenario], changes, options) as arguments:
+        return call(arguments).text
+
+
+def explain(scenario: Scenario, changes: Changes | None = None, **options: Unpack[ScenarioOptions]) -> pd.DataFrame:
+    """What theory predicts, without a simulation. The result has a row for each claim."""
+    with command("explain", [scenario], changes, options) as arguments:
+        explanation = call([*arguments, "--format=json"]).text
+    columns = ["topic", "claim", "relation", "value", "unit", "formula", "numbers", "reason", "metric"]
+    return pd.DataFrame(json.loads(explanation)["claims"], columns=columns)
+
+
+def systems() -> pd.DataFrame:
+    """The built-in real systems with their defaults, and what theory predicts for them."""
+    return pd.read_csv(io.StringIO(call(["list", "systems", "--format=csv"]).text))
+
+
+def play(scenario: Scenario | None = None, changes: Changes | None = None, **options: Unpack[ScenarioOptions]) -> Page:
+    """The playground, with this scenario or else with its first lesson."""
+    with command("play", [] if scenario is None else [scenario], changes, options) as arguments:
+        return Page(call([*arguments, "--out=-"]).text)
+
+
+@contextmanager
+def command(
+    name: str,
+    scenarios: Sequence[Scenario],
+    changes: Changes | None,
+    options: ScenarioOptions,
+    known: type[ScenarioOptions] = ScenarioOptions,
+) -> Iterator[list[str]]:
+    """The arguments that all commands with scenarios have."""
+    check_names(options, known)
+    with scenario_names(scenarios) as names:
+        yield [name, *names, *scenario_arguments(changes, options)]
+
+
+def simulate(arguments: list[str], options: Options, main_table: str = "summary") -> Results:
+    return collect([*arguments, "--resume", *option("--threads", options.get("threads"))], options, main_table)
+
+
+def simulate_with(executor: Executor, shards: int, arguments: list[str], options: Options) -> Results:
     if not isinstance(executor, Executor):
         raise TypeError("executor must be a concurrent.futures.Executor. For Dask, write client.get_executor()")
     if shards < 1:
@@ -78,99 +178,12 @@ def sweep(
     return results
 
 
-def compare(
-    *scenarios: Scenario,
-    changes: Changes | None = None,
-    topologies: bool | str | Iterable[str] = False,
-    **options: Unpack[Options],
-) -> Results:
-    """Simulates scenarios with the same crashes. The result has a row for each.
-
-    hbsim.compare("same-crashes/gossip", "same-crashes/swim", nodes=50)
-
-    `tables["differences"]` has their differences from the first one.
-
-    With `topologies`, one scenario gets each of them, and the rows have about the same false positives. `True` stands
-    for the usual five. `tables["curves"]` has all timeouts that were tried.
-
-    hbsim.compare("gossip", topologies=["centralized", "swim"], nodes=30)
-    """
-    arguments = command("compare", scenarios, changes, options, Options)
-    if topologies is True:
-        arguments.append("--topologies")
-    elif topologies:
-        arguments += option("--topologies", ",".join([topologies] if isinstance(topologies, str) else topologies))
-    return simulate(arguments, options)
-
-
-def tune(
-    scenario: Scenario,
-    changes: Changes | None = None,
-    *,
-    detect: str | None = None,
-    false_positives: str | None = None,
-    survive: str | None = None,
-    messages: str | None = None,
-    over: Changes | None = None,
-    **options: Unpack[Options],
-) -> Results:
-    """Reviews the interval and the timeout, and recommends others if they miss a goal.
-
-    hbsim.tune("kafka-consumer", detect="< 40s", false_positives="< 1/quarter")
-
-    The column `setting` names the rows, such as "recommendation" and "current". If no setting meets all goals, there
-    is no recommendation, and `missed_goal` is true. `over` limits the search: {"topology.interval": "1s..5s"}.
-    """
-    arguments = command("tune", [scenario], changes, options, Options)
-    arguments += option("--detect", detect) + option("--false-positives", false_positives)
-    arguments += option("--survive", survive) + option("--messages", messages) + assignments("--over", over)
-    return simulate(arguments, options, main_table="settings")
-
-
-def why(scenario: Scenario, changes: Changes | None = None, **options: Unpack[ScenarioOptions]) -> str:
-    """Explains the first wrong opinion, or else the first detection, event by event."""
-    return call(command("why", [scenario], changes, options)).text
-
-
-def explain(scenario: Scenario, changes: Changes | None = None, **options: Unpack[ScenarioOptions]) -> pd.DataFrame:
-    """What theory predicts, without a simulation. The result has a row for each claim."""
-    explanation = call([*command("explain", [scenario], changes, options), "--format=json"]).text
-    columns = ["topic", "claim", "relation", "value", "unit", "formula", "numbers", "reason", "metric"]
-    return pd.DataFrame(json.loads(explanation)["claims"], columns=columns)
-
-
-def systems() -> pd.DataFrame:
-    """The built-in real systems with their defaults, and what theory predicts for them."""
-    return pd.read_csv(io.StringIO(call(["list", "systems", "--format=csv"]).text))
-
-
-def play(scenario: Scenario | None = None, changes: Changes | None = None, **options: Unpack[ScenarioOptions]) -> Page:
-    """The playground, with this scenario or else with its first lesson."""
-    scenarios = [] if scenario is None else [scenario]
-    return Page(call([*command("play", scenarios, changes, options), "--out=-"]).text)
-
-
-def command(
-    name: str,
-    scenarios: Sequence[Scenario],
-    changes: Changes | None,
-    options: ScenarioOptions,
-    known: type[ScenarioOptions] = ScenarioOptions,
-) -> list[str]:
-    """The arguments that all commands with scenarios have."""
-    check_names(options, known)
-    return [name, *map(file_name, scenarios), *scenario_arguments(changes, options)]
-
-
-def simulate(arguments: list[str], options: Options, main_table: str = "summary") -> Results:
-    return collect([*arguments, "--resume", *option("--threads", options.get("threads"))], options, main_table)
-
-
 def collect(arguments: list[str], options: Options, main_table: str = "summary") -> Results:
     """Runs a command that writes a folder of results and a report, and reads both."""
     with tempfile.TemporaryDirectory(prefix="hbsim-") as scratch:
         folder, report = results_folder(options, scratch), Path(scratch, "report.html")
-        output = call([*arguments, "--all-columns", f"--report={report}", *folder_arguments(folder, options)])
+        columns = ["--all-columns"] if options.get("all_columns") else []
+        output = call([*arguments, *columns, f"--report={report}", *folder_arguments(folder, options)])
         text = ADVICE_ON_OPTIONS.sub("", output.text)
         page = Page(report.read_text(encoding="utf-8"))
         return read_results(folder, main_table, text=text, report=page, missed_goal=output.missed_goal)

@@ -10,6 +10,9 @@ import pandas as pd
 
 from ._program import Error
 
+# Reports and the playground have this in their first bytes. The program recognises its own pages in the same way.
+SIGNATURE, SIGNATURE_WITHIN = b'<meta name="generator" content="hbsim', 1000
+
 
 @dataclass(frozen=True)
 class Page:
@@ -18,12 +21,13 @@ class Page:
     html: str = field(repr=False)
 
     def save(self, path: str | os.PathLike[str]) -> None:
-        """Writes the page to a new file."""
+        """Writes the page to a file. It only replaces another page of hbsim."""
+        file = Path(path).expanduser()
         try:
-            with Path(path).expanduser().open("x", encoding="utf-8") as file:
-                file.write(self.html)
+            with file.open("w" if is_own_page(file) else "x", encoding="utf-8") as stream:
+                stream.write(self.html)
         except FileExistsError:
-            raise Error(f"{path} already exists; delete it, or use another name") from None
+            raise Error(f"{path} already exists and was not written by hbsim; use another name") from None
 
     def _repr_html_(self) -> str:
         # The page needs an address of its own. Otherwise its links would open the notebook in the frame.
@@ -34,11 +38,19 @@ class Page:
         )
 
 
-class Results(pd.DataFrame):
-    """A row for each setting, and a column for each metric. `METRIC_low` and `METRIC_high` are its 95 % interval.
+def is_own_page(file: Path) -> bool:
+    if not file.is_file():
+        return False
+    with file.open("rb") as stream:
+        start = stream.read(SIGNATURE_WITHIN)
+    return start.startswith(b"<") and SIGNATURE in start
 
-    A notebook shows the report, and `print` the text of the command line. Any table that is made from this one, such as
-    `results.head()`, is a plain DataFrame. After a change in place, this one is shown as a plain table, too.
+
+class Results(pd.DataFrame):
+    """A row for each setting, and a column for each main metric, or with `all_columns=True` for each metric.
+
+    A notebook shows the report. Any table that is made from this one, such as `results.head()`, is a plain DataFrame.
+    After a change in place, this one is shown as a plain table, too.
     """
 
     # pandas keeps these attributes apart from the columns.
@@ -53,9 +65,6 @@ class Results(pd.DataFrame):
     tables: dict[str, pd.DataFrame]
     """All CSV files by name, such as `runs`, `detections` or `differences`."""
 
-    def __repr__(self) -> str:
-        return self.text.rstrip() if self._is_unchanged() else repr(pd.DataFrame(self))
-
     def _repr_html_(self) -> str:
         shown = self.report if self._is_unchanged() else pd.DataFrame(self)
         return shown._repr_html_()  # type: ignore[operator]
@@ -65,9 +74,19 @@ class Results(pd.DataFrame):
 
 
 def read_results(folder: Path, main_table: str, *, text: str, report: Page, missed_goal: bool) -> Results:
-    # A digest that happens to have only digits is still not a number.
-    types = {"scenario": str, "digest": str}
-    tables = {file.stem: pd.read_csv(file, dtype=types, low_memory=False) for file in sorted(folder.glob("*.csv"))}
+    tables = {file.stem: read_table(file) for file in sorted(folder.glob("*.csv"))}
     results = Results(tables[main_table].copy())
     results.text, results.report, results.missed_goal, results.tables = text, report, missed_goal, tables
     return results
+
+
+def read_table(file: Path) -> pd.DataFrame:
+    """A swept duration is in two columns, such as `timeout` and `timeout_s`. The texts get the order of the numbers."""
+    # A digest that happens to have only digits is still not a number.
+    table = pd.read_csv(file, dtype={"scenario": str, "digest": str}, low_memory=False)
+    for column in table.select_dtypes(exclude="number").columns:
+        if f"{column}_s" in table:
+            in_order = table.sort_values(f"{column}_s", kind="stable")[column].dropna().unique()
+            table[column] = pd.Categorical(table[column], categories=in_order, ordered=True)
+    # The copy joins the columns in memory. Otherwise pandas warns when a user adds one to so many.
+    return table.copy()
