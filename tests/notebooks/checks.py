@@ -76,22 +76,20 @@ def topologies(lesson: SimpleNamespace) -> None:
     expect(lesson.all_to_all, about=124_750, within=0)
 
     by = lesson.table.set_index("scenario")
-    expect(by.messages_per_s["pull"] / by.messages_per_s["centralized"], about=2.0, within=0.05)
+    expect(by.false_positives_per_run.max() / by.false_positives_per_run["centralized"], between=(1, 1.05))
+    expect(by.messages_per_s["pull"] / by.messages_per_s["centralized"], about=2.02, within=0.01)
     expect(by.messages_per_s["gossip"] / by.messages_per_s["centralized"], about=3, within=0.01)
     expect(by.load_imbalance["centralized"], about=100, within=1)
-    expect(by.load_imbalance["hierarchical"], about=11, within=0.5)
-    expect(by.load_imbalance["peers"], between=(1, 1.1))
-    expect(by.detection_all_s_mean["gossip"] - by.detection_first_s_mean["gossip"], about=3.5, within=0.3)
-    expect(by.messages_per_s["hierarchical"] / by.messages_per_s["centralized"], about=1.05, within=0.01)
-
-    half_width = by.detection_s_mean_high["peers"] - by.detection_s_mean["peers"]
-    expect(half_width * 1000, about=95, within=15)
-    expect(lesson.close.difference.abs().max(), between=(3, 10))
-    expect((lesson.close.variance_ratio**0.5).min(), between=(20, 100))
+    expect(by.load_imbalance["hierarchical"], about=8, within=0.5)
+    expect(by.undetected_share_without_busiest_node["centralized"], about=1, within=0)
+    expect(by.undetected_share_without_busiest_node["hierarchical"], between=(0.01, 0.2))
+    expect(by.detection_all_s_mean["gossip"] - by.detection_first_s_mean["gossip"], about=3.6, within=0.3)
+    expect(by.messages_per_s["hierarchical"] / by.messages_per_s["centralized"], about=1.07, within=0.01)
+    assert by.detection_s_mean.idxmax() == "swim"
 
     gossip = lesson.sizes[lesson.sizes.scenario == "gossip"].set_index("nodes").bytes_per_s
-    expect(gossip[200] / gossip[50], between=(13, 17))
-    expect(gossip[200] / 1e6, about=0.98, within=0.02)
+    expect(gossip[1000] / gossip[100], about=95, within=2)
+    expect(gossip[1000] / 1e6, about=24, within=0.5)
 
 
 def phi_or_timeout(lesson: SimpleNamespace) -> None:
@@ -212,9 +210,9 @@ def answers(lesson: SimpleNamespace) -> None:
     expect(rate("pareto") / rate("log_normal"), about=22, within=8)
 
     expect(lesson.hierarchy, about=252, within=2)
-    expect(lesson.low_loss["pull"] / lesson.low_loss["centralized"], about=2.014, within=0.003)
-    expect(lesson.high_loss["swim"] / lesson.low_loss["swim"], about=1.93, within=0.1)
-    expect(lesson.high_loss["gossip"] / lesson.low_loss["gossip"], about=1, within=0.001)
+    growth = lesson.messages[0.05] / lesson.messages[0.001]
+    expect(growth["swim"], about=1.93, within=0.1)
+    expect(growth["gossip"], about=1, within=0.001)
 
     expect(3 / math.log(10), about=1.3, within=0.005)
     expect(10 * math.log(10), about=23.03, within=0.005)
