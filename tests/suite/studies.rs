@@ -14,6 +14,11 @@ use crate::program::{hbsim_ok, project, scratch, utf8};
 /// Results that are not published, because they differ from run to run or are large.
 const UNPUBLISHED: [&str; 2] = ["manifest.toml", "records.part"];
 
+/// Whether a file shows or explains the results, and so is not written by the command.
+fn is_presentation(name: &str) -> bool {
+    name == "README.md" || name.ends_with(".png")
+}
+
 /// The folders of the studies with their commands.
 fn studies() -> Vec<(String, String)> {
     let page = fs::read_to_string(project().join("results/README.md")).expect("the document");
@@ -48,6 +53,7 @@ fn files_in(folder: &Path) -> Vec<String> {
         }
     }
     names.retain(|name| !UNPUBLISHED.iter().any(|unpublished| Path::new(name).ends_with(unpublished)));
+    names.retain(|name| !is_presentation(name));
     names.sort_unstable();
     names
 }
@@ -61,8 +67,8 @@ fn difference_of_files(published: &Path, current: &Path) -> Option<String> {
 fn assert_none_outdated(outdated: &[String]) {
     assert!(
         outdated.is_empty(),
-        "{}\nTo accept the changes: SNAPSHOTS=overwrite cargo test --release studies -- --include-ignored. Then check whether \
-         results/README.md is still correct",
+        "{}\nTo accept the changes: SNAPSHOTS=overwrite cargo test --release studies -- --include-ignored. Then run \
+         results/plot.py, and check whether the texts in results/ are still correct",
         outdated.join("\n")
     );
 }
@@ -80,7 +86,10 @@ fn studies_are_up_to_date() {
         hbsim_ok(&arguments.split_whitespace().skip(1).chain(["--quiet"]).collect::<Vec<_>>());
         let files = files_in(&current);
         if is_rewriting() {
-            let _ = fs::remove_dir_all(&published);
+            fs::create_dir_all(&published).expect("the folder can be created");
+            for file in files_in(&published) {
+                fs::remove_file(published.join(file)).expect("the file can be removed");
+            }
         }
         outdated.extend(
             files.iter().filter_map(|file| difference_of_files(&published.join(file), &current.join(file))),
@@ -94,7 +103,7 @@ fn studies_are_up_to_date() {
 #[test]
 fn each_folder_of_results_has_a_command() {
     if is_rewriting() {
-        // The other test deletes and creates folders.
+        // The other test creates folders.
         return;
     }
     let mut documented: Vec<String> = studies().into_iter().map(|(name, _)| name).collect();

@@ -1,0 +1,127 @@
+#!/usr/bin/env python3
+"""Draws the charts of the studies from their CSV files. Needs `pip install pandas matplotlib`."""
+
+from pathlib import Path
+
+import pandas as pd
+from matplotlib import pyplot
+from matplotlib.axes import Axes
+from matplotlib.figure import Figure
+from matplotlib.ticker import EngFormatter, NullFormatter, StrMethodFormatter
+
+RESULTS = Path(__file__).resolve().parent
+# Colour-blind readers can distinguish these colours (Okabe and Ito). Three lines often coincide, so the first are larger.
+STYLES = {
+    "centralized": {"color": "#0072B2", "marker": "o", "markersize": 10, "markerfacecolor": "none"},
+    "pull": {"color": "#D55E00", "marker": "s", "markersize": 6, "markerfacecolor": "none"},
+    "gossip": {"color": "#009E73", "marker": "^"},
+    "hierarchical": {"color": "#CC79A7", "marker": "d", "markersize": 4},
+    "swim": {"color": "#E69F00", "marker": "P"},
+}
+PLAIN_NUMBER = StrMethodFormatter("{x:,g}")
+
+pyplot.rcParams.update(
+    {
+        "axes.grid": True,
+        "axes.spines.right": False,
+        "axes.spines.top": False,
+        "axes.titlelocation": "left",
+        "axes.titleweight": "bold",
+        "figure.constrained_layout.use": True,
+        "grid.color": "0.92",
+        "legend.frameon": False,
+    }
+)
+
+
+def draw_curves() -> None:
+    curves = pd.read_csv(RESULTS / "topologies/curves.csv")
+    figure, axes = pyplot.subplots(figsize=(7, 4))
+    for topology, points in curves.groupby("scenario", sort=False):
+        axes.plot(points.detection_s_mean, points.false_positives_per_run, label=topology, **STYLES[str(topology)])
+    axes.set(title="At the same false positives, a monitor is fastest", yscale="log", xlim=0)
+    axes.set(xlabel="mean detection time (s)", ylabel="false positives per run")
+    axes.yaxis.set_major_formatter(PLAIN_NUMBER)
+    axes.legend()
+    save(figure, "topologies/curves.png")
+
+
+def draw_columns() -> None:
+    rows = pd.read_csv(RESULTS / "topologies/summary.csv", index_col="scenario")
+    columns = {
+        "detection time (s)": rows.detection_s_mean,
+        "messages per second": rows.messages_per_s,
+        "kB per second": rows.bytes_per_s / 1000,
+        "extra nodes": rows.extra_nodes,
+        "busiest node: messages per s": rows.busiest_node_messages_per_s,
+        "undetected if it dies (%)": 100 * rows.undetected_share_without_busiest_node,
+    }
+    figure, panels = pyplot.subplots(2, 3, figsize=(9, 4), sharey=True)
+    for axes, (title, values) in zip(panels.flat, columns.items()):
+        bars = axes.barh(rows.index, values, color=[STYLES[topology]["color"] for topology in rows.index])
+        axes.bar_label(bars, fmt="{:.3g}", padding=3)
+        axes.set_title(title, fontsize="medium")
+        axes.set(xticks=[], xlim=(0, 1.25 * values.max()))
+        axes.grid(False)
+        axes.spines.bottom.set_visible(False)
+    panels[0, 0].invert_yaxis()
+    figure.suptitle("Shorter is better, and no topology is short everywhere", x=0.01, ha="left", weight="bold")
+    save(figure, "topologies/columns.png")
+
+
+def draw_growth(axes: Axes, cells: pd.DataFrame, column: str) -> None:
+    """A line for each topology, as far as its faster case is not overloaded."""
+    for topology, style in STYLES.items():
+        healthy = cells[(cells.topology == topology) & ~cells.is_overloaded].drop_duplicates("nodes")
+        axes.plot(healthy.nodes, healthy[column], label=topology, **style)
+    axes.set(xlabel="nodes", xscale="log")
+    axes.xaxis.set_major_formatter(PLAIN_NUMBER)
+
+
+def draw_size() -> None:
+    cells = pd.read_csv(RESULTS / "cluster-size/summary.csv")
+    cells = cells.assign(topology=cells.case.str.split().str[0], is_overloaded=cells.messages_dropped > 0)
+
+    figure, (messages, traffic) = pyplot.subplots(1, 2, figsize=(9, 4.2))
+    draw_growth(messages, cells, "busiest_node_messages_per_s")
+    messages.set(title="Messages of the busiest node", ylabel="sent and received per second", yscale="log")
+    messages.yaxis.set_major_formatter(PLAIN_NUMBER)
+    draw_growth(traffic, cells, "busiest_node_bytes_per_s")
+    traffic.set(title="Bytes of the busiest node", yscale="log")
+    traffic.yaxis.set_major_formatter(EngFormatter(unit="B/s"))
+    figure.legend(handles=messages.lines, loc="outside lower center", ncols=len(STYLES))
+    save(figure, "cluster-size/load.png")
+
+    figure, axes = pyplot.subplots(figsize=(7, 4))
+    draw_growth(axes, cells, "detection_s_mean")
+    axes.set(title="Only gossip and SWIM get slower with size", ylabel="mean detection time (s)", ylim=0)
+    axes.legend()
+    save(figure, "cluster-size/detection.png")
+    draw_overload(cells)
+
+
+def draw_overload(cells: pd.DataFrame) -> None:
+    figure, axes = pyplot.subplots(figsize=(7, 3.6))
+    states = {
+        "works": (~cells.is_overloaded & cells.messages_dropped.notna(), "o", "#0072B2"),
+        "overloaded": (cells.is_overloaded, "X", "#D55E00"),
+        "no simulated limit": (cells.messages_dropped.isna(), ".", "0.5"),
+    }
+    for name, (applies, marker, colour) in states.items():
+        axes.scatter(cells.nodes[applies], cells.case[applies], label=name, marker=marker, color=colour, s=70, zorder=2)
+    axes.set(title="Overload, by the time for one message", xlabel="nodes", xscale="log")
+    axes.set_xticks(cells.nodes.unique())
+    axes.xaxis.set_major_formatter(PLAIN_NUMBER)
+    axes.xaxis.set_minor_formatter(NullFormatter())
+    axes.invert_yaxis()
+    figure.legend(loc="outside lower center", ncols=len(states))
+    save(figure, "cluster-size/overload.png")
+
+
+def save(figure: Figure, name: str) -> None:
+    figure.savefig(RESULTS / name, dpi=120, metadata={"Software": None})
+
+
+draw_curves()
+draw_columns()
+draw_size()
