@@ -94,7 +94,7 @@ class Trial:
             await asyncio.sleep(fault.length)
             swap(waiting, self.hosts)
             # Other tasks would lengthen a short gap. But a long one must not stall the script.
-            sleep(min(GAPS[fault.kind], EXACT_GAP))
+            sleep(min(GAPS[fault.kind], EXACT_GAP))  # noqa: ASYNC251
             if GAPS[fault.kind] > EXACT_GAP:
                 await asyncio.sleep(GAPS[fault.kind] - EXACT_GAP)
             swap(self.hosts, waiting)
