@@ -14,8 +14,9 @@ faults = [{ kind = "crash", nodes = "random:2", at = { between = ["1m", "4m"] } 
 
 
 @pytest.fixture(autouse=True)
-def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+def folder(tmp_path: Path, tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Each test runs in a folder of its own, with the scenario small.toml."""
     (tmp_path / "small.toml").write_text(SCENARIO)
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path_factory.mktemp("cache")))
     monkeypatch.chdir(tmp_path)
     return tmp_path

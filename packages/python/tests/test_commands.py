@@ -1,6 +1,7 @@
 """The functions give the results of the command line as DataFrames."""
 
 import pickle
+import shlex
 import tomllib
 from collections.abc import Callable
 from datetime import timedelta
@@ -102,12 +103,14 @@ def test_swept_durations_sort_by_their_length(timeouts: object) -> None:
 def test_a_dictionary_is_the_same_as_a_file_in_the_current_folder(folder: Path) -> None:
     (folder / "latencies.txt").write_text("5ms\n50ms\n")
     latency = {"network.latency": {"kind": "empirical", "file": "latencies.txt"}}
-    scenario = tomllib.loads((folder / "small.toml").read_text()) | latency
+    scenario = latency | tomllib.loads((folder / "small.toml").read_text())
     from_file = hbsim.run("small.toml", latency, all_columns=True)
     for _ in ("the first call", "the same call again"):
         assert hbsim.run(scenario, all_columns=True, out="out").digest.item() == from_file.digest.item()
     both = hbsim.compare(scenario, scenario | {"name": "other", "seed": 1})
-    assert list(both.scenario) == ["scenario-1", "other"]
+    assert list(both.scenario) == ["scenario", "other"]
+    row = hbsim.compare(scenario, topologies="pull", all_columns=True).iloc[0]
+    assert row.digest in command_line(*shlex.split(row.command)[1:])
 
 
 def test_results_have_all_tables_and_leave_no_files(folder: Path) -> None:
@@ -166,6 +169,7 @@ def test_theory_explanations_and_systems() -> None:
     [
         (lambda: hbsim.run("first", {"detector.mises": 2}), hbsim.Error, "(?s)^`mises` is not a key.*mean `misses`"),
         (lambda: hbsim.run("seed = 1\ncluster.nodes = 5"), ValueError, "Write it to a file"),
+        (lambda: hbsim.run({"faults": [], "faults.0.at": "1m"}), TypeError, "Put that into `changes`"),
         (lambda: hbsim.run("frist"), hbsim.Error, "first"),
         (lambda: hbsim.run("first", nodes=3), hbsim.Error, r"(?s)--> first:\d+:\d+.*\^\^\^"),
         (lambda: hbsim.run("first", nodes=-1), hbsim.Error, "--nodes"),

@@ -1,16 +1,16 @@
 """Turns Python values into the arguments of the program."""
 
+import hashlib
 import json
 import os
 import tempfile
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import Iterable, Mapping
 from datetime import timedelta
-from pathlib import Path
 from typing import TypedDict, get_type_hints
 
 import numpy as np
 import pandas as pd
+from platformdirs import user_cache_path
 
 FileName = str | os.PathLike[str]
 
@@ -59,20 +59,22 @@ def check_names(options: Iterable[str], known: type[ScenarioOptions]) -> None:
             )
 
 
-@contextmanager
-def scenario_names(scenarios: Sequence[Scenario]) -> Iterator[list[str]]:
-    """What the program calls the scenarios. Each dictionary is a file for as long as the context lasts."""
-    with tempfile.TemporaryDirectory(prefix="hbsim-") as scratch:
+def scenario_name(scenario: Scenario) -> str:
+    """What the program calls a scenario.
 
-        def name(number: int, scenario: Scenario) -> str:
-            if not isinstance(scenario, Mapping):
-                return file_name(scenario)
-            file = Path(scratch, "scenario.toml" if len(scenarios) == 1 else f"scenario-{number}.toml")
-            lines = (f"{toml(key)} = {toml(with_absolute_files(value))}\n" for key, value in nested(scenario).items())
-            file.write_text("".join(lines), encoding="utf-8")
-            return str(file)
-
-        yield [name(number, scenario) for number, scenario in enumerate(scenarios, start=1)]
+    A dictionary becomes a file whose path depends on its content. The file stays, so that an interrupted call can
+    continue, and so that printed commands work.
+    """
+    if not isinstance(scenario, Mapping):
+        return file_name(scenario)
+    text = "".join(f"{toml(key)} = {toml(with_absolute_files(value))}\n" for key, value in nested(scenario).items())
+    folder = user_cache_path("hbsim") / hashlib.sha256(text.encode()).hexdigest()[:16]
+    folder.mkdir(parents=True, exist_ok=True)
+    # Another process may be reading the same file.
+    with tempfile.NamedTemporaryFile(dir=folder, delete=False) as partial:
+        partial.write(text.encode())
+    os.replace(partial.name, folder / "scenario.toml")
+    return str(folder / "scenario.toml")
 
 
 def with_absolute_files(value: object) -> object:
@@ -88,12 +90,14 @@ def with_absolute_files(value: object) -> object:
 
 
 def nested(scenario: Mapping[str, object]) -> dict[str, object]:
-    """A key with dots is a path, as in `changes`."""
-    tables: dict[str, object] = {}
-    for path, value in scenario.items():
-        key, _, rest = path.partition(".")
-        table = tables.get(key)
-        tables[key] = nested({**(table if isinstance(table, Mapping) else {}), rest: value}) if rest else value
+    """A key with dots is a key of a table: `cluster.nodes`."""
+    tables = {key: value for key, value in scenario.items() if "." not in key}
+    for path in (path for path in scenario if "." in path):
+        key, rest = path.split(".", maxsplit=1)
+        table = tables.get(key, {})
+        if not isinstance(table, Mapping):
+            raise TypeError(f"`{key}` is not a dictionary, so it cannot have `{path}`. Put that into `changes`")
+        tables[key] = nested({**table, rest: scenario[path]})
     return tables
 
 
@@ -111,7 +115,7 @@ def scenario_arguments(changes: Changes | None, options: ScenarioOptions) -> lis
 
 def option(name: str, value: object) -> list[str]:
     """The option once for each value, and not at all for `None`."""
-    return [f"{name}={duration(value) if isinstance(value, timedelta) else value}" for value in each(value)]
+    return [f"{name}={duration(one) if isinstance(one, timedelta | np.timedelta64) else one}" for one in each(value)]
 
 
 def file_option(name: str, files: object) -> list[str]:

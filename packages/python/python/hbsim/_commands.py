@@ -5,9 +5,8 @@ import json
 import re
 import shutil
 import tempfile
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from concurrent.futures import Executor
-from contextlib import contextmanager
 from datetime import timedelta
 from pathlib import Path
 from typing import Unpack
@@ -24,7 +23,7 @@ from ._arguments import (
     file_name,
     option,
     scenario_arguments,
-    scenario_names,
+    scenario_name,
 )
 from ._program import call
 from ._results import Page, Results, read_results
@@ -39,8 +38,7 @@ def run(scenario: Scenario, changes: Changes | None = None, **options: Unpack[Op
 
     hbsim.run("first", {"detector.misses": 2}, nodes=200)
     """
-    with command("run", [scenario], changes, options, Options) as arguments:
-        return simulate(arguments, options)
+    return simulate(command("run", [scenario], changes, options, Options), options)
 
 
 def sweep(
@@ -64,11 +62,22 @@ def sweep(
     With an `executor`, the sweep is split into `shards` tasks. Each has one thread, unless `threads` says otherwise.
     The results are the same as without it.
     """
-    with command("sweep", [scenario], changes, options, Options) as arguments:
-        arguments += assignments("--sweep", values) + option("--where", where) + option("--precision", precision)
-        if executor is None:
-            return simulate(arguments, options)
-        return simulate_with(executor, shards, arguments, options)
+    arguments = command("sweep", [scenario], changes, options, Options)
+    arguments += assignments("--sweep", values) + option("--where", where) + option("--precision", precision)
+    if executor is None:
+        return simulate(arguments, options)
+    if not isinstance(executor, Executor):
+        raise TypeError("executor must be a concurrent.futures.Executor. For Dask, write client.get_executor()")
+    if shards < 1:
+        raise ValueError(f"shards is {shards}, but must be at least 1")
+    with tempfile.TemporaryDirectory(prefix="hbsim-") as scratch:
+        folder = results_folder(options, scratch)
+        request = call([*arguments, "--print-request", *folder_arguments(folder, options)]).text
+        parts = parts_folder(folder, request, shards)
+        simulate_shards(executor, request, parts, count=shards, threads=options.get("threads") or 1)
+        results = collect(["merge", file_name(parts)], options)
+        shutil.rmtree(parts)
+    return results
 
 
 def compare(
@@ -88,12 +97,12 @@ def compare(
 
     hbsim.compare("which-topology", topologies=["centralized", "swim"], nodes=30)
     """
-    with command("compare", scenarios, changes, options, Options) as arguments:
-        if topologies is True:
-            arguments.append("--topologies")
-        elif topologies:
-            arguments += option("--topologies", ",".join([topologies] if isinstance(topologies, str) else topologies))
-        return simulate(arguments, options)
+    arguments = command("compare", scenarios, changes, options, Options)
+    if topologies is True:
+        arguments.append("--topologies")
+    elif topologies:
+        arguments += option("--topologies", ",".join([topologies] if isinstance(topologies, str) else topologies))
+    return simulate(arguments, options)
 
 
 def tune(
@@ -114,22 +123,20 @@ def tune(
     The column `setting` names the rows, such as "recommendation" and "current". If no setting meets all goals, there
     is no recommendation, and `missed_goal` is true. `over` limits the search: {"topology.interval": "1s..5s"}.
     """
-    with command("tune", [scenario], changes, options, Options) as arguments:
-        arguments += option("--detect", detect) + option("--false-positives", false_positives)
-        arguments += option("--survive", survive) + option("--messages", messages) + assignments("--over", over)
-        return simulate(arguments, options, main_table="settings")
+    arguments = command("tune", [scenario], changes, options, Options)
+    arguments += option("--detect", detect) + option("--false-positives", false_positives)
+    arguments += option("--survive", survive) + option("--messages", messages) + assignments("--over", over)
+    return simulate(arguments, options, main_table="settings")
 
 
 def why(scenario: Scenario, changes: Changes | None = None, **options: Unpack[ScenarioOptions]) -> str:
     """Explains the first wrong opinion, or else the first detection, event by event."""
-    with command("why", [scenario], changes, options) as arguments:
-        return call(arguments).text
+    return call(command("why", [scenario], changes, options)).text
 
 
 def explain(scenario: Scenario, changes: Changes | None = None, **options: Unpack[ScenarioOptions]) -> pd.DataFrame:
     """What theory predicts, without a simulation. The result has a row for each claim."""
-    with command("explain", [scenario], changes, options) as arguments:
-        explanation = call([*arguments, "--format=json"]).text
+    explanation = call([*command("explain", [scenario], changes, options), "--format=json"]).text
     columns = ["topic", "claim", "relation", "value", "unit", "formula", "numbers", "reason", "metric"]
     return pd.DataFrame(json.loads(explanation)["claims"], columns=columns)
 
@@ -141,41 +148,24 @@ def systems() -> pd.DataFrame:
 
 def play(scenario: Scenario | None = None, changes: Changes | None = None, **options: Unpack[ScenarioOptions]) -> Page:
     """The playground, with this scenario or else with its first lesson."""
-    with command("play", [] if scenario is None else [scenario], changes, options) as arguments:
-        return Page(call([*arguments, "--out=-"]).text)
+    scenarios = [] if scenario is None else [scenario]
+    return Page(call([*command("play", scenarios, changes, options), "--out=-"]).text)
 
 
-@contextmanager
 def command(
     name: str,
     scenarios: Sequence[Scenario],
     changes: Changes | None,
     options: ScenarioOptions,
     known: type[ScenarioOptions] = ScenarioOptions,
-) -> Iterator[list[str]]:
+) -> list[str]:
     """The arguments that all commands with scenarios have."""
     check_names(options, known)
-    with scenario_names(scenarios) as names:
-        yield [name, *names, *scenario_arguments(changes, options)]
+    return [name, *map(scenario_name, scenarios), *scenario_arguments(changes, options)]
 
 
 def simulate(arguments: list[str], options: Options, main_table: str = "summary") -> Results:
     return collect([*arguments, "--resume", *option("--threads", options.get("threads"))], options, main_table)
-
-
-def simulate_with(executor: Executor, shards: int, arguments: list[str], options: Options) -> Results:
-    if not isinstance(executor, Executor):
-        raise TypeError("executor must be a concurrent.futures.Executor. For Dask, write client.get_executor()")
-    if shards < 1:
-        raise ValueError(f"shards is {shards}, but must be at least 1")
-    with tempfile.TemporaryDirectory(prefix="hbsim-") as scratch:
-        folder = results_folder(options, scratch)
-        request = call([*arguments, "--print-request", *folder_arguments(folder, options)]).text
-        parts = parts_folder(folder, request, shards)
-        simulate_shards(executor, request, parts, count=shards, threads=options.get("threads") or 1)
-        results = collect(["merge", file_name(parts)], options)
-        shutil.rmtree(parts)
-    return results
 
 
 def collect(arguments: list[str], options: Options, main_table: str = "summary") -> Results:
