@@ -22,7 +22,7 @@ pub(crate) const USUAL_TOPOLOGIES: [&str; 5] = ["centralized", "pull", "gossip",
 /// After the first round, each one extends a curve or refines it.
 const MAX_ROUNDS: usize = 4;
 /// The crash of the busiest node gets as many runs as fit into these seconds. Its effect is plain in few of them.
-const SECONDS_FOR_BUSIEST: f64 = 1.0;
+const SECONDS_FOR_BUSIEST: f64 = 0.5;
 
 /// Simulates scenarios, and returns the runs of each.
 pub(crate) trait Simulator {

@@ -12,6 +12,10 @@ use crate::model::scenario::Scenario;
 const STEP: f64 = 1.5;
 /// If all runs of one timeout take more seconds than this, a topology gets fewer of them.
 const EXPENSIVE: f64 = 2.0;
+/// With more seconds than this, a whole curve would keep users waiting for many minutes.
+const VERY_EXPENSIVE: f64 = 30.0;
+/// Timeouts are rounded up, so a step may not reach another one. This many steps reach half of the timeout or less.
+const SPARE_STEPS: i32 = 4;
 /// A longer timeout than this share of a run would leave many crashes undetected.
 const LONGEST_SHARE: f64 = 0.25;
 
@@ -27,10 +31,11 @@ struct Density {
 
 const CHEAP: Density = Density { first_steps: &[-2.0, -1.0, 0.0, 1.0, 2.0, 3.0], further: 5, cost: 8.0 };
 /// Timeouts that do not change the messages are simulated together. So a further one is cheap, but a further round is not.
-const EXPENSIVE_TOGETHER: Density =
-    Density { first_steps: &[-0.5, 0.0, 0.5, 1.0, 2.0], further: 3, cost: 3.0 };
+const EXPENSIVE_TOGETHER: Density = Density { first_steps: &[-0.5, 0.0, 1.0, 2.0], further: 3, cost: 3.0 };
 /// Each timeout needs a simulation of its own, so the search tries one at a time.
 const EXPENSIVE_ALONE: Density = Density { first_steps: &[0.0, 2.0], further: 1, cost: 4.0 };
+/// It only tries what it needs to find the target.
+const VERY_EXPENSIVE_ALONE: Density = Density { first_steps: &[0.0], further: 1, cost: 3.0 };
 
 /// The results of a topology with several timeouts.
 pub(crate) struct Curve {
@@ -110,9 +115,9 @@ impl Curve {
     /// The settings to simulate next. `timeout` is that of the reference.
     pub(super) fn next_settings(&self, timeout: f64, target: Target) -> Result<Vec<Unknown>, Error> {
         let Variant { kind, settings, .. } = &self.variant;
-        let timeouts = match self.points.is_empty() {
-            true => first_timeouts(&self.variant, timeout),
-            false => self.further_timeouts(target),
+        let (timeouts, count) = match self.points.is_empty() {
+            true => (first_timeouts(&self.variant, timeout), usize::MAX),
+            false => (self.further_timeouts(target), density(&self.variant).further as usize),
         };
         let mut next: Vec<Unknown> = Vec::new();
         for setting in timeouts.into_iter().filter_map(|timeout| settings.with_timeout(timeout)) {
@@ -121,6 +126,7 @@ impl Curve {
                 known.chain(next.iter().map(|(new, _)| new)).all(|known| *known != setting.assignments);
             let longest = LONGEST_SHARE * setting.scenario.duration.seconds();
             if is_new
+                && next.len() < count
                 && !setting.scenario.has_too_short_timeout()
                 && setting.scenario.time_scale().timeout <= longest
             {
@@ -146,7 +152,8 @@ impl Curve {
             (None, Some(long)) if is_too_short(&self.variant, long / STEP) => (long, 1.0 / libm::sqrt(STEP)),
             (None, long) => (long.unwrap_or_default(), 1.0 / STEP),
         };
-        (1..=count).map(|steps| from * libm::pow(step, steps.into())).collect()
+        let spare = if step < 1.0 { SPARE_STEPS } else { 0 };
+        (1..=count + spare).map(|steps| from * libm::pow(step, steps.into())).collect()
     }
 
     /// A rough estimate of the processor time for all its timeouts.
@@ -161,10 +168,12 @@ fn seconds_for_all_runs(variant: &Variant) -> f64 {
 }
 
 fn density(variant: &Variant) -> Density {
+    let seconds = seconds_for_all_runs(variant);
     match variant.settings.current.traffic_key() {
-        _ if seconds_for_all_runs(variant) <= EXPENSIVE => CHEAP,
+        _ if seconds <= EXPENSIVE => CHEAP,
         Some(_) => EXPENSIVE_TOGETHER,
-        None => EXPENSIVE_ALONE,
+        None if seconds <= VERY_EXPENSIVE => EXPENSIVE_ALONE,
+        None => VERY_EXPENSIVE_ALONE,
     }
 }
 
@@ -178,4 +187,31 @@ fn first_timeouts(variant: &Variant, of_reference: f64) -> Vec<f64> {
     let mut longer = std::iter::successors(Some(wanted), |timeout| Some(timeout * STEP));
     let start = longer.find(|timeout| !is_too_short(variant, *timeout)).unwrap_or(wanted);
     density(variant).first_steps.iter().map(|steps| start * libm::pow(STEP, *steps)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::analysis::single_run::run_alone;
+    use crate::base::config::{Document, InputFiles};
+    use crate::engine::control::RunControl;
+
+    #[test]
+    fn a_search_that_tries_one_timeout_at_a_time_goes_on_below_a_timeout_that_meets_the_target() {
+        let text = "duration = '30m'\ncluster.nodes = 5000\ntopology = { kind = 'swim', interval = '1s' }\n\
+                    faults = [{ kind = 'pause', nodes = 'each', mtbf = '10m', for = '2s' }]";
+        let (document, files) = (Document::parse("large.toml", text).expect("TOML"), InputFiles::default());
+        let own = Scenario::read(&document, files.clone()).expect("valid");
+        let mut curve = Curve::new(Variant::of("swim", &own, &document, &files).expect("valid"));
+        let target = Target { metric: Metric::FalsePositivesPerRun, value: 1.0 };
+        // A large cluster would take minutes. A run of a small one without faults stands for it.
+        let small = Document::parse("small.toml", "cluster.nodes = 3\ntopology.kind = 'swim'").expect("TOML");
+        let run = run_alone(&Scenario::read(&small, files).expect("valid"), 0, &RunControl::default())
+            .expect("it ends");
+        for expected in [&["topology.suspicion_mult=2"][..], &["topology.suspicion_mult=1"], &[]] {
+            let next = curve.next_settings(5.0, target).expect("it has timeouts");
+            assert_eq!(Vec::from_iter(next.iter().flat_map(|(assignments, _)| assignments)), expected);
+            curve.add(next.into_iter().map(|setting| (setting, vec![run.clone()])));
+        }
+    }
 }
