@@ -80,6 +80,7 @@ def draw_growth(axes: Axes, cells: pd.DataFrame, column: str) -> None:
 
 def draw_size() -> None:
     cells = pd.read_csv(RESULTS / "cluster-size/summary.csv")
+    # No size of this study is so near a limit that its queue is still filling.
     cells = cells.assign(topology=cells.case.str.split().str[0], is_overloaded=cells.messages_dropped > 0)
 
     figure, (messages, traffic) = pyplot.subplots(1, 2, figsize=(9, 4.2))

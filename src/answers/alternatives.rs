@@ -17,6 +17,7 @@ use crate::base::units::numbers::{
 use crate::model::metrics::Metric;
 
 pub(super) use clients::FAILED_PER_MONTH;
+pub(super) use tables::OVERVIEW_ROWS;
 
 /// The metrics that are shown of each alternative.
 const MAIN_METRICS: [Metric; 26] = [
@@ -191,6 +192,7 @@ impl Alternatives<'_> {
         let mut healthy = self.clone();
         for one in healthy.all.iter_mut().filter(|one| one.metrics.is_overloaded) {
             one.metrics.estimates.clear();
+            one.metrics.is_overloaded = false;
         }
         healthy
     }
@@ -206,20 +208,26 @@ impl Alternatives<'_> {
         let too_short = self.matching(|metrics| metrics.has_too_short_timeout);
         let usable = self.matching(|metrics| !metrics.has_too_short_timeout);
         let start = if undetected.is_some() || !too_short.is_empty() { "In the other cases, a" } else { "A" };
+        let overloaded = self.matching(|metrics| metrics.is_overloaded);
+        let overloaded =
+            (!overloaded.is_empty()).then(|| format!("A node is overloaded ({}).", self.names(&overloaded)));
         let stuck = warning(Metric::StuckDown, "Living nodes stay marked down");
+        let problems =
+            overloaded.into_iter().chain(stuck).reduce(|first, second| format!("{first} {second}"));
         if self.is_about_failed_requests() {
-            return self.fewest_failed_sentences().into_iter().chain(stuck).collect::<Vec<_>>().join(" ");
+            return self.fewest_failed_sentences().into_iter().chain(problems).collect::<Vec<_>>().join(" ");
         }
         let too_short = (!too_short.is_empty())
             .then(|| format!("The timeout is too short for the interval ({}).", self.names(&too_short)));
         let estimated =
             self.all.iter().any(|one| one.metrics.has_estimated_faults).then(|| ESTIMATED.to_owned());
         if let Some(trade_off) = self.trade_off_sentences(&usable).filter(|_| self.noun == "setting") {
-            let sentences = [Some(trade_off), stuck, undetected, too_short, estimated].into_iter().flatten();
+            let sentences =
+                [Some(trade_off), problems, undetected, too_short, estimated].into_iter().flatten();
             return sentences.chain(self.client_sentences()).collect::<Vec<_>>().join(" ");
         }
         let sentences = [
-            stuck,
+            problems,
             undetected,
             too_short,
             self.range_among(&usable, DETECTION, short_duration)

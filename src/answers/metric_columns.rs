@@ -49,18 +49,12 @@ impl Summary {
         let mut digest = Digest::default();
         records.iter().for_each(|record| digest.add_digest(record.digest));
         let estimates = Estimates::of(records);
-        // Below its limit, a node handles all messages of an interval within that interval. Above, the queue may take longer
-        // than a run to fill.
-        let is_overloaded = estimates.value(Metric::QueueWaitMean).is_some_and(|wait| {
-            wait > scenario.heartbeat_timing().interval.seconds()
-                || estimates.total(Metric::MessagesDropped) > 0.0
-        });
         Summary {
             name: scenario.name.clone(),
             seed: scenario.seed,
             replications: records.len() as u32,
+            is_overloaded: is_overloaded(scenario, &estimates),
             estimates,
-            is_overloaded,
             calculated: wrong_opinions_per_pair_day(scenario),
             has_estimated_faults: scenario.has_estimated_faults(),
             has_too_short_timeout: scenario.has_too_short_timeout(),
@@ -108,6 +102,15 @@ impl Summary {
         cells.push(self.digest.to_string());
         cells
     }
+}
+
+/// Below its limit, a node handles all messages of an interval within that interval. Above, they wait ever longer, and the
+/// queue may take more than a run to fill. A pause also makes messages wait long, but not most of them.
+fn is_overloaded(scenario: &Scenario, estimates: &Estimates) -> bool {
+    let is_above = |metric, limit: f64| estimates.value(metric).is_some_and(|value| value > limit);
+    let interval = scenario.heartbeat_timing().interval.seconds();
+    is_above(Metric::QueuedShare, 0.5)
+        && (is_above(Metric::QueueWaitMean, interval) || is_above(Metric::MessagesDropped, 0.0))
 }
 
 /// The names of the columns of `runs.csv`.

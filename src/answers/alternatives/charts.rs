@@ -1,7 +1,6 @@
 //! Charts with a mark for each alternative.
 
-use super::tables::OVERVIEW_ROWS;
-use super::{Alternatives, Criterion, DETECTION, evenly_spaced};
+use super::{Alternatives, Criterion, DETECTION, OVERVIEW_ROWS, evenly_spaced};
 use crate::answers::charts::{
     error_bar, finite_interval, format_estimate, is_bound, plotted_value, round_for_chart,
 };

@@ -12,7 +12,7 @@ use crate::base::units::numbers::{format_number, short_duration, short_number, s
 use crate::model::metrics::Metric;
 
 /// The maximum number of rows below the answer, and in the details.
-pub(super) const OVERVIEW_ROWS: usize = 12;
+pub(in crate::answers) const OVERVIEW_ROWS: usize = 12;
 const DETAIL_ROWS: usize = 400;
 
 impl Alternatives<'_> {
@@ -29,7 +29,7 @@ impl Alternatives<'_> {
     /// The table below the answer, with the load of the busiest node instead of all traffic.
     pub(in crate::answers) fn load_overview(&self, shown: &[usize]) -> Vec<Block> {
         let costs = [("#busiest node:\nmessages per s", BUSIEST_MESSAGES), ("#its\nbytes", BUSIEST_BYTES)];
-        let table = self.table_with_costs(&evenly_spaced(shown, OVERVIEW_ROWS), costs);
+        let table = self.table_with_costs(shown, costs);
         let few_runs = self.all.iter().find_map(|one| few_runs_note(one.metrics.replications));
         [Block::Table(table)].into_iter().chain(few_runs).collect()
     }
@@ -126,6 +126,9 @@ impl Alternatives<'_> {
                 let undetected = one.metrics.value(Metric::Undetected);
                 vec![
                     match undetected {
+                        _ if one.metrics.is_overloaded => one.cell(DETECTION.metric, |mean| {
+                            format!("{}, overload", short_duration(mean.value))
+                        }),
                         None | Some(0.0) => {
                             one.cell(DETECTION.metric, |mean| with_margin(mean, short_duration))
                         }

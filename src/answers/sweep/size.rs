@@ -2,7 +2,9 @@
 
 use super::charts::curves;
 use super::keys::{SweptKey, lines};
-use crate::answers::alternatives::{Alternatives, BUSIEST_BYTES, BUSIEST_MESSAGES, DETECTION};
+use crate::answers::alternatives::{
+    Alternatives, BUSIEST_BYTES, BUSIEST_MESSAGES, DETECTION, OVERVIEW_ROWS, evenly_spaced,
+};
 use crate::answers::formats::Block;
 use crate::answers::setup::list_text;
 use crate::base::units::numbers::{format_number, sort_by_number};
@@ -16,10 +18,12 @@ pub(super) struct Growth<'a> {
 }
 
 impl<'a> Growth<'a> {
-    /// `None` if the sweep does not vary the size.
+    /// `None` if the sweep does not vary the size, or is mainly about something else.
     pub(super) fn of(settings: &'a Alternatives<'a>, keys: &'a [SweptKey<'a>]) -> Option<Growth<'a>> {
         let size = keys.iter().find(|key| key.is_size())?;
-        Some(Growth { settings, keys, size, lines: lines(keys, size) })
+        let lines = lines(keys, size);
+        let is_about_size = lines.len() <= OVERVIEW_ROWS && !settings.is_about_failed_requests();
+        is_about_size.then_some(Growth { settings, keys, size, lines })
     }
 
     /// The cells of a line before the first that is overloaded, and the rest.
@@ -43,7 +47,7 @@ impl<'a> Growth<'a> {
             0 => Some(self.settings.answer()),
             all if all == self.settings.all.len() => None,
             _ => Some(format!(
-                "The following is without overload. {}",
+                "The other cases have these results. {}",
                 self.settings.without_overload().answer()
             )),
         };
@@ -89,15 +93,16 @@ impl<'a> Growth<'a> {
     pub(super) fn overview(&self) -> Vec<Block> {
         let largest =
             |(_, cells): &(_, Vec<usize>)| *self.split_at_overload(cells).0.last().unwrap_or(&cells[0]);
-        let mut blocks = match &self.lines[..] {
-            [(_, cells)] => self.settings.load_overview(cells),
-            lines => {
-                let note = Block::Note(
-                    "Each row has the largest size without overload, if there is one.".to_owned(),
-                );
-                [self.settings.load_overview(&Vec::from_iter(lines.iter().map(largest))), vec![note]].concat()
-            }
+        let (shown, note) = match &self.lines[..] {
+            _ if self.settings.all.len() <= OVERVIEW_ROWS => (self.settings.indices(), ""),
+            [(_, cells)] => (evenly_spaced(cells, OVERVIEW_ROWS), "--all shows all sizes."),
+            lines => (
+                lines.iter().map(largest).collect(),
+                "Each row has its largest size that works; --all shows all.",
+            ),
         };
+        let mut blocks = self.settings.load_overview(&shown);
+        blocks.push(Block::Note(note.to_owned()));
         let healthy = self.settings.without_overload();
         let chart = |criterion| curves(&healthy, self.keys, self.size, criterion);
         blocks.extend(

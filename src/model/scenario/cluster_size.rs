@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::base::config::{Document, TableEntry, Value, ValueKind, parse_path};
 use crate::base::error::SourceLocation;
 
-/// Larger numbers are reported when the scenario is read.
+/// The size of a region is a `u32`. The actual limit is checked when the scenario is read.
 const MAX_NODES: i64 = u32::MAX as i64;
 
 /// The path of the number of nodes.
@@ -23,15 +23,16 @@ pub(crate) fn set_cluster_size(
         Some(ValueKind::Table(regions)) => region_sizes(regions),
         _ => None,
     };
-    let (Some(counts), &ValueKind::Integer(Some(total @ 1..=MAX_NODES))) = (counts, &nodes.kind) else {
-        return document.insert(&parse_path(NODES)?, nodes, origin);
-    };
+    let Some(counts) = counts else { return document.insert(&parse_path(NODES)?, nodes, origin) };
     let count = counts.len();
-    if (total as usize) < count {
-        return Err(format!(
-            "each of the {count} regions needs at least one node; use at least {count} nodes"
-        ));
-    }
+    let total = match nodes.kind {
+        ValueKind::Integer(Some(total)) if (count as i64..=MAX_NODES).contains(&total) => total,
+        _ => {
+            return Err(format!(
+                "each of the {count} regions needs at least one node; use a whole number from {count}"
+            ));
+        }
+    };
     let (names, sizes): (Vec<String>, Vec<u64>) = counts.into_iter().unzip();
     for (name, size) in names.into_iter().zip(distribute(total as u64, &sizes)) {
         let size = Value { kind: ValueKind::Integer(Some(size as i64)), origin: nodes.origin.clone() };
@@ -108,7 +109,7 @@ mod tests {
             ("", "100", Ok("cluster.nodes = 100")),
             (regions, "100", Ok("cluster.regions = { eu = 75, us = 25 }")),
             (regions, "2", Ok("cluster.regions = { eu = 1, us = 1 }")),
-            (regions, "1", Err("each of the 2 regions needs at least one node; use at least 2 nodes")),
+            (regions, "1", Err("each of the 2 regions needs at least one node; use a whole number from 2")),
         ] {
             let (parse, origin) =
                 (|text| Document::parse("a.toml", text).expect("TOML"), SourceLocation::Document);

@@ -13,17 +13,32 @@ fn sweep(nodes: &str, cases: &str, more: &[&str]) -> String {
 fn the_answer_says_where_overload_begins_and_where_it_cannot() {
     let (slow, mixed) = ("centralized at 2 ms", "centralized at 2 ms,hierarchical at 2 ms,swim");
     for (nodes, cases, expected, unexpected) in [
-        ("400,700", slow, "Overload begins between 400 and 700 nodes. The following is without", "No limit"),
+        ("400,700", slow, "Overload begins between 400 and 700 nodes. The other cases", "No limit"),
         ("490,530", slow, "Overload begins between 490 and 530 nodes.", "No limit"),
         ("700,800", slow, "Overload begins at 700 nodes or fewer.", "A crash is detected"),
+        ("400,700", slow, "s, overload", "A node is"),
+        ("700", mixed, "A node is overloaded (centralized at 2 ms).", "Overload begins"),
         ("100,400", slow, "No false positives.", "Overload"),
-        ("400,700", mixed, "700 nodes for centralized at 2 ms. The following", "False positives were seen"),
+        ("400,700", mixed, "700 nodes for centralized at 2 ms. The other cases", "False positives were seen"),
         ("10,20", mixed, "No limit is simulated for swim,", "Overload"),
         ("10,20", "gossip,swim", "No limit is simulated, because", "Overload"),
     ] {
         let text = sweep(nodes, cases, &[]).split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(shows(&text, expected) && !text.contains(unexpected), "{nodes} {cases}: {text}");
     }
+}
+
+#[test]
+fn a_paused_monitor_is_not_overloaded() {
+    let pause = "faults.1={kind='pause',nodes='m0',at='40s',for='16s'}";
+    let text = sweep("20,50", "centralized at 0.2 ms", &["--set", pause]);
+    assert!(!text.to_lowercase().contains("overload"), "{text}");
+}
+
+#[test]
+fn a_longer_interval_moves_the_limit() {
+    let text = sweep("700,1500", "pull at 2 ms", &["--set", "interval=2s"]);
+    assert!(shows(&text, "Overload begins between 700 and 1500 nodes."), "{text}");
 }
 
 #[test]
