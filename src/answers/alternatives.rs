@@ -206,8 +206,9 @@ impl Alternatives<'_> {
         let undetected = warning(Metric::Undetected, "Some crashes are never detected");
         // Their detection times only look good, because the nodes are mostly marked down already.
         let too_short = self.matching(|metrics| metrics.has_too_short_timeout);
-        let usable = self.matching(|metrics| !metrics.has_too_short_timeout);
-        let start = if undetected.is_some() || !too_short.is_empty() { "In the other cases, a" } else { "A" };
+        let usable = self.matching(|metrics| !metrics.has_too_short_timeout && !metrics.is_overloaded);
+        let start =
+            if undetected.is_some() || usable.len() < self.all.len() { "In the other cases, a" } else { "A" };
         let overloaded = self.matching(|metrics| metrics.is_overloaded);
         let overloaded =
             (!overloaded.is_empty()).then(|| format!("A node is overloaded ({}).", self.names(&overloaded)));
@@ -235,7 +236,7 @@ impl Alternatives<'_> {
             self.false_positive_sentence(),
             estimated,
         ];
-        let cost = self.range(BYTES, byte_rate).map(|range| format!("The cost is {range}."));
+        let cost = self.range(BYTES, byte_rate).map(|range| format!("The cluster sends {range}."));
         let mut sentences: Vec<String> = sentences.into_iter().flatten().collect();
         // What differs comes first.
         let position = if self.varies(DETECTION) { sentences.len() } else { 0 };

@@ -31,7 +31,16 @@ impl Alternatives<'_> {
         let costs = [("#busiest node:\nmessages per s", BUSIEST_MESSAGES), ("#its\nbytes", BUSIEST_BYTES)];
         let table = self.table_with_costs(shown, costs);
         let few_runs = self.all.iter().find_map(|one| few_runs_note(one.metrics.replications));
-        [Block::Table(table)].into_iter().chain(few_runs).collect()
+        [Block::Table(table)]
+            .into_iter()
+            .chain(self.upper_limit_note(shown).map(Block::Note))
+            .chain(few_runs)
+            .collect()
+    }
+
+    fn upper_limit_note(&self, shown: &[usize]) -> Option<String> {
+        let has_limits = shown.iter().any(|index| self.all[*index].metrics.has_no_false_positives());
+        has_limits.then(|| "< is the upper limit (95 %) where no false positive was seen.".to_owned())
     }
 
     fn fewest_failed_overview(&self) -> Vec<Block> {
@@ -55,9 +64,7 @@ impl Alternatives<'_> {
             let why = if shows_best { ": no other was both faster and less often wrong" } else { "" };
             notes.push(format!("{} of {} {}s are shown{why}.", shown.len(), self.all.len(), self.noun));
         }
-        if shown.iter().any(|index| self.all[*index].metrics.has_no_false_positives()) {
-            notes.push("< is the upper limit (95 %) where no false positive was seen.".to_owned());
-        }
+        notes.extend(self.upper_limit_note(&shown));
         let mut blocks = vec![Block::Table(self.main_table(&shown)), Block::Note(notes.join(" "))];
         blocks.extend(self.clients_table(&shown).map(Block::Table));
         blocks

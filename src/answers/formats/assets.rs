@@ -44,7 +44,7 @@ pub(super) const SCRIPTS: [Asset; 3] = [
             include_str!("assets/draw.js"),
             include_str!("assets/page.js"),
         ),
-        checksum: "0FtGTXsg4IdXNbo2oqAWjcEEB98Db8YgswVt+b1k3aw=",
+        checksum: "IQpPTgs/U1c1orKGbwv92TOVVvH+TqXNznm2bUm6v7M=",
         licence: "",
     },
 ];

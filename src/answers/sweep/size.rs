@@ -3,9 +3,10 @@
 use super::charts::curves;
 use super::keys::{SweptKey, lines};
 use crate::answers::alternatives::{
-    Alternatives, BUSIEST_BYTES, BUSIEST_MESSAGES, DETECTION, OVERVIEW_ROWS, evenly_spaced,
+    Alternatives, BUSIEST_BYTES, BUSIEST_MESSAGES, Criterion, DETECTION, OVERVIEW_ROWS, evenly_spaced,
 };
 use crate::answers::formats::Block;
+use crate::answers::formats::chart::Drawing;
 use crate::answers::setup::list_text;
 use crate::base::units::numbers::{format_number, sort_by_number};
 
@@ -32,6 +33,10 @@ impl<'a> Growth<'a> {
         cells.split_at(cells.iter().take_while(is_healthy).count())
     }
 
+    fn has_overload(&self) -> bool {
+        self.settings.all.iter().any(|one| one.metrics.is_overloaded)
+    }
+
     /// Some lines in a sentence. A single line needs no name.
     fn for_lines(&self, names: &[&str]) -> String {
         match names.len() {
@@ -47,7 +52,7 @@ impl<'a> Growth<'a> {
             0 => Some(self.settings.answer()),
             all if all == self.settings.all.len() => None,
             _ => Some(format!(
-                "The other cases have these results. {}",
+                "The sizes without overload have these results. {}",
                 self.settings.without_overload().answer()
             )),
         };
@@ -82,7 +87,7 @@ impl<'a> Growth<'a> {
         let unlimited: Vec<&str> = unlimited.map(|(name, _)| name.as_str()).collect();
         (!unlimited.is_empty()).then(|| {
             format!(
-                "No limit is simulated{}, because a message takes no time to handle.",
+                "Overload is not simulated{}, because a message takes no time to handle.",
                 self.for_lines(&unlimited)
             )
         })
@@ -95,16 +100,26 @@ impl<'a> Growth<'a> {
             |(_, cells): &(_, Vec<usize>)| *self.split_at_overload(cells).0.last().unwrap_or(&cells[0]);
         let (shown, note) = match &self.lines[..] {
             _ if self.settings.all.len() <= OVERVIEW_ROWS => (self.settings.indices(), ""),
-            [(_, cells)] => (evenly_spaced(cells, OVERVIEW_ROWS), "--all shows all sizes."),
+            [(_, cells)] => (evenly_spaced(cells, OVERVIEW_ROWS), "The rows are a sample of the sizes."),
             lines => (
                 lines.iter().map(largest).collect(),
-                "Each row has its largest size that works; --all shows all.",
+                "Each row has the largest simulated size without overload.",
             ),
         };
         let mut blocks = self.settings.load_overview(&shown);
         blocks.push(Block::Note(note.to_owned()));
         let healthy = self.settings.without_overload();
-        let chart = |criterion| curves(&healthy, self.keys, self.size, criterion);
+        let chart = |criterion: Criterion| {
+            let mut chart = curves(&healthy, self.keys, self.size, criterion)?;
+            if let Drawing::Curves { x, y, .. } = &mut chart.drawing {
+                // A load that grows with the size would look like a knee on a single logarithmic axis.
+                y.logarithmic |= x.logarithmic && criterion.metric != DETECTION.metric;
+                if self.has_overload() {
+                    x.label += "; a line ends before its overload";
+                }
+            }
+            Some(chart)
+        };
         blocks.extend(
             [BUSIEST_MESSAGES, BUSIEST_BYTES, DETECTION].into_iter().filter_map(chart).map(Block::Chart),
         );

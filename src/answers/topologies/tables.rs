@@ -93,7 +93,9 @@ impl TopologiesReport<'_> {
             names if names.is_empty() => String::new(),
             names => format!("With {}, a node counts as dead when most others agree. ", list_text(&names)),
         };
-        majority + "\"First\" and \"all\" are among the observers: a monitor tells no other node."
+        majority
+            + "A wrong opinion is that of one observer, even if the cluster does not act on it. \
+                    \"First\" and \"all\" are among the observers: a monitor tells no other node."
     }
 
     /// All points of all curves.

@@ -13,15 +13,21 @@ fn sweep(nodes: &str, cases: &str, more: &[&str]) -> String {
 fn the_answer_says_where_overload_begins_and_where_it_cannot() {
     let (slow, mixed) = ("centralized at 2 ms", "centralized at 2 ms,hierarchical at 2 ms,swim");
     for (nodes, cases, expected, unexpected) in [
-        ("400,700", slow, "Overload begins between 400 and 700 nodes. The other cases", "No limit"),
-        ("490,530", slow, "Overload begins between 490 and 530 nodes.", "No limit"),
+        ("400,700", slow, "Overload begins between 400 and 700 nodes. The sizes without", "not simulated"),
+        ("490,530", slow, "Overload begins between 490 and 530 nodes.", "not simulated"),
         ("700,800", slow, "Overload begins at 700 nodes or fewer.", "A crash is detected"),
         ("400,700", slow, "s, overload", "A node is"),
         ("700", mixed, "A node is overloaded (centralized at 2 ms).", "Overload begins"),
+        ("600", "pull at 2 ms,swim", "In the other cases, a crash is detected", "after 0 s"),
         ("100,400", slow, "No false positives.", "Overload"),
-        ("400,700", mixed, "700 nodes for centralized at 2 ms. The other cases", "False positives were seen"),
-        ("10,20", mixed, "No limit is simulated for swim,", "Overload"),
-        ("10,20", "gossip,swim", "No limit is simulated, because", "Overload"),
+        (
+            "400,700",
+            mixed,
+            "700 nodes for centralized at 2 ms. The sizes without",
+            "False positives were seen",
+        ),
+        ("10,20", mixed, "Overload is not simulated for swim,", "Overload begins"),
+        ("10,20", "gossip,swim", "Overload is not simulated, because", "Overload begins"),
     ] {
         let text = sweep(nodes, cases, &[]).split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(shows(&text, expected) && !text.contains(unexpected), "{nodes} {cases}: {text}");

@@ -150,7 +150,9 @@ function nameMarks(curves, styles, xScale, yScale) {
 /** `1s` and `2s` for `interval 1s` and `interval 2s`. */
 function withoutCommonWord(names) {
   const start = `${names[0].split(" ")[0]} `;
-  return names.every((name) => name.startsWith(start)) ? names.map((name) => name.slice(start.length)) : names;
+  return names.every((name) => name.startsWith(start) && !name.includes(","))
+    ? names.map((name) => name.slice(start.length))
+    : names;
 }
 
 /** Pixels along a line, close enough together that no label fits between them. */
