@@ -46,7 +46,7 @@ const QUESTIONS: [(&str, Option<&str>); 20] = [
     ("consul-check 30 zone 60s 1/month", Some("interval=5s failures_before_critical=3")),
     ("aws-target 12 zone 60s 1/month", Some("HealthCheckIntervalSeconds=15s UnhealthyThresholdCount=3")),
     ("docker-swarm 20 rack 30s 1/month", KEEP),
-    ("memberlist-lan 50 rack 30s 1/week", Some("SuspicionMult=12")),
+    ("memberlist-lan 50 rack 30s 1/week", Some("gossip_lan.suspicion_mult=12")),
     ("ceph-osd 36 rack 30s 1/month", KEEP),
     ("zookeeper-session 20 rack 40s 1/month", KEEP),
     ("redis-sentinel 3 zone 15s 1/quarter", Some("down-after-milliseconds=13s")),

@@ -20,8 +20,9 @@ fn every_parameter_agrees_with_the_keys_of_its_system() {
             let with = |value: f64| read(system.path, &format!("{name}={value}")).expect(name);
             assert_eq!(with(default).to_resolved_toml(), unchanged.to_resolved_toml(), "{name}");
             // Twice as much would break a rule of the system.
-            let is_limited = ["ProbeTimeout", "leader-elect-renew-deadline", "loop_wait", "retry_timeout"]
-                .contains(&&**name);
+            let is_limited = ["leader-elect-renew-deadline", "loop_wait", "retry_timeout", "quorum"]
+                .contains(&&**name)
+                || name.ends_with(".probe_timeout");
             let value = if is_limited { default / 2.0 } else { default * 2.0 };
             let change = format!("{name}: {} → {}", parameter.format(default), parameter.format(value));
             assert_eq!(with(value).changed_parameters()[0], change);
