@@ -10,6 +10,7 @@ fn main() -> Result<(), Error> {
         false_positives: Some("< 1/month".parse()?),
         survive: None,
         messages: None,
+        keep: Vec::new(),
         over: Vec::new(),
     };
     print!("{}", Session::new().answer(&request)?);

@@ -83,7 +83,7 @@ pub(super) fn rate_fact(rate: &LongTermRate) -> String {
 }
 
 /// `1200 sampled faults`, and the extrapolation if it matters.
-pub(super) fn source_text(rate: &LongTermRate) -> String {
+fn source_text(rate: &LongTermRate) -> String {
     let RateSource::Sampled { faults, .. } = rate.source else {
         return "these runs, which contradict fault sampling".to_owned();
     };

@@ -6,7 +6,7 @@ mod table;
 pub(crate) use data::write_tuning;
 
 use super::charts::{error_bar, number_axis};
-use super::long_term::{at_once_sentence, causes_sentence, caveats, rate_sentence, source_text};
+use super::long_term::{at_once_sentence, causes_sentence, caveats, rate_sentence};
 use super::setup::{evidence_text, list_text};
 use crate::analysis::tuning::{Advice, Candidate, GoalKind, Tuning};
 use crate::answers::formats::chart::{Chart, Drawing};
@@ -15,14 +15,14 @@ use crate::base::statistics::Estimate;
 use crate::base::units::numbers::{counted, format_seconds, percent, short_duration};
 use crate::model::faults::Failure;
 use crate::model::metrics::Statistic;
-use table::{comparison, rate_text, times_of, values_of};
+use table::{comparison, rate_text, times_of, value_of};
 
 /// The result of a search.
 pub(crate) fn tuning_report(tuning: &Tuning) -> Report {
     let Tuning { chosen, scenario, .. } = tuning;
     let mut overview = Vec::new();
     if tuning.advice == Advice::Change {
-        overview.push(Block::Code(lines_to_paste(chosen).join("\n")));
+        overview.push(Block::Code(lines_to_paste(tuning, chosen).join("\n")));
     }
     overview.push(Block::Table(comparison(tuning)));
     let paragraphs = if tuning.meets_goals() { remarks(tuning) } else { options(tuning) };
@@ -38,12 +38,6 @@ pub(crate) fn tuning_report(tuning: &Tuning) -> Report {
         setup: format!("Scenario {} with {nodes}.{}", scenario.name, evidence_text(scenario)),
         overview,
         details: vec![Section::new("Causes of false positives", chart(tuning).map(Block::Chart))],
-        footer: vec![format!(
-            "From {} and {}. \"At most\" is the end of the 95 % interval{}.",
-            counted(chosen.detection.crashes as f64, "simulated crash"),
-            source_text(&chosen.risks.false_positives),
-            if tuning.goals.count() > 0 { ", by which goals are judged" } else { "" }
-        )],
         missed_goal: !tuning.meets_goals(),
         data: data::table(tuning),
         ..Report::default()
@@ -76,7 +70,7 @@ fn answer(tuning: &Tuning) -> String {
         Advice::NoSetting => {
             let named = if missed == [GoalKind::Detection] { &missed[..] } else { &GoalKind::ALL };
             let which = match &tuning.excluded {
-                Some(other) if other.setting.is_advisable => "setting with your value of --set",
+                Some(other) if other.setting.is_advisable => "setting within the limits of --keep",
                 Some(_) => "advisable setting",
                 None => "setting",
             };
@@ -84,10 +78,6 @@ fn answer(tuning: &Tuning) -> String {
         }
     }];
     sentences.extend(not_working_sentence(tuning));
-    if tuning.meets_goals() && goals.count() > 0 && goals.false_positives.is_none() {
-        let rate = rate_text(goals, chosen.false_positives(goals).value);
-        sentences.push(format!("False positives ({rate}) have no goal."));
-    }
     if tuning.advice == Advice::Change && goals.detection.is_none() {
         sentences.push(detection_sentence(tuning));
     }
@@ -181,31 +171,43 @@ fn goals_text(Tuning { goals, .. }: &Tuning, kinds: &[GoalKind]) -> String {
 
 /// The values in which a setting differs from the current one: `session.timeout.ms=38000`, `a timeout of 9 s`.
 fn changes_text(tuning: &Tuning, candidate: &Candidate) -> String {
-    let (mut before, mut values) = (values_of(&tuning.current), values_of(candidate));
-    if values == before && !candidate.setting.assignments.is_empty() {
+    let (before, after) = (&tuning.current.setting, &candidate.setting);
+    let changed = after.scenario.parameters_unlike(&before.scenario);
+    let values = changed.filter_map(|(parameter, _)| value_of(parameter));
+    let mut texts: Vec<String> = values.map(|(name, value)| format!("{name}={value}")).collect();
+    if texts.is_empty() {
         // The change is not in a parameter of the system.
-        (before, values) = (times_of(&tuning.current.setting), times_of(&candidate.setting));
+        let in_words = |setting| {
+            ["an", "a"]
+                .into_iter()
+                .zip(times_of(setting))
+                .map(|(article, (name, value))| format!("{article} {name} of {value}"))
+                .collect()
+        };
+        let old: Vec<String> = in_words(before);
+        texts = in_words(after);
+        if texts != old {
+            texts.retain(|text| !old.contains(text));
+        }
     }
-    if values != before {
-        values.retain(|value| !before.contains(value));
-    }
-    let text = |(name, value): &(String, String)| match name.as_str() {
-        "interval" => format!("an interval of {value}"),
-        "timeout" => format!("a timeout of {value}"),
-        _ => format!("{name}={value}"),
-    };
-    values.iter().map(text).collect::<Vec<_>>().join(" and ")
+    list_text(&texts.iter().map(String::as_str).collect::<Vec<_>>())
 }
 
-/// The lines for the configuration of the real system, or else the options for hbsim.
-fn lines_to_paste(candidate: &Candidate) -> Vec<String> {
+/// The lines that change in the configuration of the real system, or else the options for hbsim. The current setting has
+/// its whole configuration.
+fn lines_to_paste(tuning: &Tuning, candidate: &Candidate) -> Vec<String> {
     let setting = &candidate.setting;
     let option =
         |set: &String| if set.contains('"') { format!("--set '{set}'") } else { format!("--set {set}") };
     let is_parameter =
         |set: &&String| setting.scenario.parameters.iter().any(|one| set.starts_with(&one.name));
     let others = setting.assignments.iter().filter(|set| !is_parameter(set));
-    setting.scenario.lines_to_paste().into_iter().chain(others.map(option)).collect()
+    let changed = setting.scenario.parameters_unlike(&tuning.current.setting.scenario);
+    let lines = match setting.assignments.is_empty() {
+        true => setting.scenario.lines_to_paste(),
+        false => setting.scenario.lines_of(changed.map(|(parameter, _)| parameter)),
+    };
+    lines.into_iter().chain(others.map(option)).collect()
 }
 
 /// Where the false positives of the chosen setting come from.
@@ -269,8 +271,9 @@ fn options(tuning: &Tuning) -> Vec<String> {
                 .push(format!("Option: avoid {}. The other false positives meet the goal.", cause.name));
         }
     }
-    if tuning.advice == Advice::NoSetting && goals.detection.is_none() && goals.messages.is_none() {
-        paragraphs.push("A longer interval was not tried. You can give one with --set.".to_owned());
+    let is_only_about_rates = goals.count() == 1 && goals.false_positives.is_some();
+    if tuning.advice == Advice::NoSetting && is_only_about_rates {
+        paragraphs.push("A longer interval was not tried. You can enter one as your setting.".to_owned());
     }
     if let Some(slower) = &tuning.slower {
         let time = short_duration(slower.detection.time.high);

@@ -34,6 +34,9 @@ pub(super) struct TuneArguments {
     /// How many messages the cluster may send: '< 100/s'. Only this goal makes the interval longer
     #[arg(long, value_name = "GOAL")]
     messages: Option<MessagesGoal>,
+    /// Do not change this setting; --set only says what you have. Can be repeated
+    #[arg(long, value_name = "KEY", value_delimiter = ',')]
+    keep: Vec<String>,
     /// Only try these intervals or timeouts: topology.interval=1s..5s, detector.misses=2,3,5; can be repeated
     #[arg(long, value_name = "KEY=VALUES")]
     over: Vec<String>,
@@ -49,6 +52,7 @@ pub(super) fn tune(arguments: &TuneArguments) -> Result<Status, Error> {
         false_positives: arguments.false_positives,
         survive: arguments.survive,
         messages: arguments.messages,
+        keep: arguments.keep.clone(),
         over: over.map(|choice| Assignment::parse("--over", &choice)).collect::<Result<_, _>>()?,
     })?;
     arguments.options.execute(&job)

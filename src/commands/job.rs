@@ -42,14 +42,14 @@ impl Job {
             Request::CompareTopologies { scenario, topologies } => {
                 Command::Topologies(TopologiesCommand::prepare(scenario, topologies)?)
             }
-            Request::Tune { scenario, detect, false_positives, survive, messages, over } => {
+            Request::Tune { scenario, detect, false_positives, survive, messages, keep, over } => {
                 let goals = Goals {
                     detection: *detect,
                     false_positives: *false_positives,
                     survival: *survive,
                     messages: *messages,
                 };
-                Command::Tune(TuneCommand::prepare(scenario, goals, over)?)
+                Command::Tune(TuneCommand::prepare(scenario, goals, keep, over)?)
             }
             _ => return Err(Error::invalid("only run, sweep, compare and tune have stored results")),
         };

@@ -106,6 +106,7 @@ pub enum Request {
     ///     false_positives: Some("< 1/month".parse()?),
     ///     survive: Some(Span::from_secs(20)),
     ///     messages: None,
+    ///     keep: Vec::new(),
     ///     over: Vec::new(),
     /// })?;
     /// assert!(!report.missed_goal);
@@ -122,6 +123,9 @@ pub enum Request {
         survive: Option<Span>,
         /// How many messages the cluster may send.
         messages: Option<MessagesGoal>,
+        /// The names of settings that must not change.
+        #[serde(default)]
+        keep: Vec<String>,
         /// Only these intervals or timeouts are tried.
         #[serde(default)]
         over: Vec<Assignment>,

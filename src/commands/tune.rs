@@ -15,7 +15,7 @@ use crate::model::scenario::{Scenario, built_in, full_path};
 pub(super) struct TuneCommand {
     input: ScenarioInput,
     settings: Settings,
-    /// The same without the limits of `--set` and `--over`, if there are any.
+    /// The same without the limits of `--keep`, if there are any.
     unrestricted: Option<Settings>,
     goals: Goals,
 }
@@ -24,9 +24,10 @@ impl TuneCommand {
     pub(super) fn prepare(
         input: &mut ScenarioInput,
         goals: Goals,
+        keep: &[String],
         over: &[Assignment],
     ) -> Result<TuneCommand, Error> {
-        goals.check(!over.is_empty())?;
+        goals.check(!over.is_empty() || !keep.is_empty())?;
         let (mut document, files) = (input.document()?, input.input_files());
         let scenario = Scenario::read(&document, files.clone())?;
         let is_asked_for = input.conditions.is_some() || input.set.iter().any(|set| set.key == "conditions");
@@ -40,13 +41,15 @@ impl TuneCommand {
         let [sets, over] =
             [&input.set[..], over].map(|all| all.iter().map(in_full).collect::<Result<Vec<_>, Error>>());
         let (sets, over) = (sets?, over?);
+        let keep = keep.iter().map(|key| full_path(&document, key).map_err(Error::invalid));
+        let keep = keep.collect::<Result<Vec<_>, _>>()?;
         let mut all = Settings::of(document, files)?;
         sets.iter().for_each(|set| all.follow(&set.key));
         let mut settings = all.clone();
-        let kept = sets.iter().filter(|set| settings.keep(&set.key)).count();
+        keep.iter().try_for_each(|key| settings.keep(key))?;
         over.iter().try_for_each(|choice| settings.restrict(choice))?;
         input.files = scenario.files;
-        let unrestricted = (kept > 0 && over.is_empty()).then_some(all);
+        let unrestricted = (!keep.is_empty() && over.is_empty()).then_some(all);
         Ok(TuneCommand { input: input.clone(), settings, unrestricted, goals })
     }
 

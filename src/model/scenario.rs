@@ -44,6 +44,7 @@ pub(crate) use parameters::{Parameter, ParameterRole, Rule, resolve as resolve_p
 use regions::Regions;
 pub(crate) use schema::{conditions_schema, scenario_schema};
 pub(crate) use short_names::full_path;
+pub(crate) use time_scale::TimeScale;
 
 /// All settings of a simulation.
 #[derive(Clone, Debug, Serialize)]

@@ -243,8 +243,10 @@ impl<'a> Assessor<'a> {
     pub(super) fn is_safe(&mut self, setting: &Setting) -> Result<bool, Error> {
         let may_be_safe =
             self.baseline(setting)?.works() && self.is_cheap(setting)? && self.shortfall(setting)?.low <= 1.0;
+        let is_about_faults = self.goals.false_positives.is_some() || self.goals.survival.is_some();
         Ok(may_be_safe
-            && self.candidate(setting)?.misses(&Goals { detection: None, ..self.goals }).is_empty())
+            && (!is_about_faults
+                || self.candidate(setting)?.misses(&Goals { detection: None, ..self.goals }).is_empty()))
     }
 }
 

@@ -47,16 +47,16 @@ impl Goals {
         given.into_iter().filter(|is_given| *is_given).count()
     }
 
-    /// Returns an error if the goals make no sense. `has_values` says whether the user has named values to try.
-    pub(crate) fn check(&self, has_values: bool) -> Result<(), Error> {
+    /// Returns an error if the goals make no sense. `limits_search` says whether the user has limited the values to try.
+    pub(crate) fn check(&self, limits_search: bool) -> Result<(), Error> {
         if self.survival == Some(Span::ZERO) {
             return Err(
                 Error::invalid("--survive must be greater than 0s").with_help("write it like --survive 60s")
             );
         }
-        if has_values && self.count() == 0 {
+        if limits_search && self.count() == 0 {
             let help = "add a goal such as --detect 30s, or review one setting with --set";
-            return Err(Error::invalid("--over has no effect without a goal").with_help(help));
+            return Err(Error::invalid("--keep and --over have no effect without a goal").with_help(help));
         }
         Ok(())
     }

@@ -3,13 +3,15 @@
 //! 1. Settings that meet the goals stay.
 //! 2. Otherwise the interval stays. The timeout becomes the longest one that is fast enough or, if speed is no goal, the
 //!    shortest one that is safe enough.
-//! 3. If that fails, the interval is halved. Only a goal for messages makes it longer.
+//! 3. If that fails, the interval is halved.
+//! 4. Each other parameter of a real system is tried alone. It wins if it gives up clearly less, or changes by a smaller factor.
+//! 5. The interval only grows for a goal for messages, or if nothing else helps.
 
 use super::assessment::{Assessor, Candidate, Evaluator, Precision};
 use super::goals::{GoalKind, Goals};
 use super::settings::{Setting, Settings};
 use crate::base::error::Error;
-use crate::model::scenario::Scenario;
+use crate::model::scenario::{ParameterRole, Scenario, TimeScale};
 
 /// An interval is not simulated if its shortest timeout is this many times the goal for the detection time.
 const HOPELESS: f64 = 2.0;
@@ -20,6 +22,8 @@ const TOO_LITTLE_PROGRESS: f64 = 0.7;
 /// Rates and detection times that differ by less than these factors can do so by chance.
 const CLEAR_FOR_RATES: f64 = 1.2;
 const CLEAR_FOR_TIMES: f64 = 1.05;
+/// Round values are about this factor apart. A smaller advantage of one parameter over another may come from rounding.
+const CLEAR_FOR_PARAMETERS: f64 = 1.1;
 /// The interval shrinks until the goal for the detection time holds this many heartbeats. More only cost messages.
 const MOST_HEARTBEATS: f64 = 50.0;
 /// It may shrink to this share without such a goal, and to the next one in any case.
@@ -50,7 +54,7 @@ pub(crate) struct Tuning {
     pub current: Candidate,
     /// Without a recommendation: a setting that only misses the goal for the detection time.
     pub slower: Option<Candidate>,
-    /// Without a recommendation: a setting that has warnings or changes a value of the user. It meets all goals, or at least
+    /// Without a recommendation: a setting that has warnings or changes a value of `--keep`. It meets all goals, or at least
     /// that for the detection time.
     pub excluded: Option<Candidate>,
     /// The false positives per second of the recommendation in other conditions, by their name.
@@ -89,7 +93,7 @@ enum Choice {
 }
 
 /// Reviews the current setting, and searches for another one if it misses a goal. `unrestricted` are the same settings
-/// if the values that the user has set may change.
+/// if the values that the user wants to keep may change.
 pub(crate) fn tune(
     settings: &Settings,
     unrestricted: Option<&Settings>,
@@ -97,7 +101,7 @@ pub(crate) fn tune(
     evaluator: &mut dyn Evaluator,
 ) -> Result<Tuning, Error> {
     let mut search = Search {
-        settings,
+        settings: settings.clone(),
         goals,
         assessor: Assessor::new(settings, goals, evaluator),
         nearest: None,
@@ -109,10 +113,10 @@ pub(crate) fn tune(
         (if current.baseline.works() { Advice::Keep } else { Advice::CheckFailed }, current.setting.clone())
     } else if current.misses(&goals).is_empty() && settings.allows_current() {
         (Advice::Keep, current.setting.clone())
-    } else if settings.is_fixed() {
-        (Advice::CheckFailed, current.setting.clone())
     } else if let Some(found) = search.instead_of(&current)? {
         (Advice::Change, found)
+    } else if settings.is_fixed() {
+        (Advice::CheckFailed, current.setting.clone())
     } else {
         let nearest = search.nearest.take();
         // The shortest intervals take longest to simulate, and no rate could make up for the detection time.
@@ -140,7 +144,7 @@ pub(crate) fn tune(
 }
 
 struct Search<'a> {
-    settings: &'a Settings,
+    settings: Settings,
     goals: Goals,
     assessor: Assessor<'a>,
     nearest: Option<Nearest>,
@@ -156,14 +160,97 @@ struct Nearest {
     distance: f64,
 }
 
-impl<'a> Search<'a> {
+impl Search<'_> {
     /// A recommendation. Without one, only a setting that is clearly better than the current one is the nearest.
     fn instead_of(&mut self, current: &Candidate) -> Result<Option<Setting>, Error> {
         if self.settings.allows_current() && current.misses(&self.goals) == [GoalKind::FalsePositives] {
             let distance = current.false_positives(&self.goals).value / self.goals.rate_or_default().limit;
             self.note(Nearest { setting: current.setting.clone(), is_too_slow: false, distance });
         }
-        self.advisable()
+        self.best_change(current)
+    }
+
+    /// Of the changes that meet all goals, the one that the rule prefers.
+    fn best_change(&mut self, current: &Candidate) -> Result<Option<Setting>, Error> {
+        let mut best = if self.settings.is_fixed() { None } else { self.advisable()? };
+        // Each search for a rate samples faults many times. That is only worth it if there is no answer yet.
+        let is_slow = self.goals.false_positives.is_some() || current.risks.is_expensive();
+        for alone in self.settings.single_parameters(None) {
+            if best.is_some() && (is_slow || !moves(&alone, |scale| scale.timeout)) {
+                continue;
+            }
+            let Some(found) = self.only_changing(alone)? else { continue };
+            best = Some(match best {
+                Some(other) if !self.is_better(&found, &other)? => other,
+                _ => found,
+            });
+        }
+        if best.is_none()
+            && self.goals.false_positives.is_none()
+            && let Some(interval) = self.settings.single_parameters(Some(ParameterRole::Interval)).pop()
+        {
+            best = self.only_changing(interval)?;
+        }
+        if best.is_some() { Ok(best) } else { self.with_longer_interval() }
+    }
+
+    /// Some systems limit the number of misses. Then a long fault also needs a longer interval.
+    fn with_longer_interval(&mut self) -> Result<Option<Setting>, Error> {
+        let (Some(fault), None) = (self.goals.survival, self.goals.detection) else { return Ok(None) };
+        let outlasts_fault = |interval: &f64| {
+            let longest = self
+                .settings
+                .with_interval(Some(*interval))
+                .last()
+                .map(|setting| setting.scenario.time_scale());
+            longest.is_some_and(|scale| scale.timeout - scale.gap > CLEAR_FOR_PARAMETERS * fault.seconds())
+        };
+        let interval = self.settings.intervals.longer().find(outlasts_fault);
+        match interval {
+            Some(interval) => self.shortest_safe(&self.timeouts(Some(interval), Choice::Preferred)),
+            None => Ok(None),
+        }
+    }
+
+    /// A recommendation among settings in which a single parameter varies.
+    fn only_changing(&mut self, alone: Settings) -> Result<Option<Setting>, Error> {
+        // A rate takes long to find, and a parameter that changes no time is unlikely to be the answer.
+        if self.goals.false_positives.is_some() && !moves(&alone, |scale| scale.longest_timeout) {
+            return Ok(None);
+        }
+        self.among(alone, |search| {
+            if let Some(goal) = search.goals.detection
+                && let Some(shortest) = search.timeouts(None, Choice::Advisable).first()
+                && (search.is_hopeless(shortest)?
+                    || search.assessor.detection(shortest)?.time.high >= goal.limit.seconds())
+            {
+                return Ok(None);
+            }
+            search.advisable()
+        })
+    }
+
+    /// Searches among other settings, and then returns to its own.
+    fn among<T>(&mut self, others: Settings, search: impl FnOnce(&mut Self) -> T) -> T {
+        let own = (std::mem::replace(&mut self.settings, others), self.nearest_interval.take());
+        let result = search(self);
+        (self.settings, self.nearest_interval) = own;
+        result
+    }
+
+    /// Both settings meet all goals. One that is fast enough should wait as long as it can, and any other should be fast.
+    fn is_better(&mut self, new: &Setting, old: &Setting) -> Result<bool, Error> {
+        let mut loss = |setting: &Setting| match self.goals.detection {
+            Some(_) => Ok(1.0 / setting.scenario.time_scale().timeout),
+            None => self.assessor.detection(setting).map(|detection| detection.time.value),
+        };
+        let (new_loss, old_loss) = (loss(new)?, loss(old)?);
+        let change = |setting: &Setting| -> f64 {
+            let changed = setting.scenario.parameters_unlike(&self.settings.current);
+            changed.filter_map(|(parameter, before)| Some(libm::log(parameter.value? / before).abs())).sum()
+        };
+        Ok(CLEAR_FOR_PARAMETERS * new_loss < old_loss
+            || new_loss < CLEAR_FOR_PARAMETERS * old_loss && change(new) < change(old))
     }
 
     fn advisable(&mut self) -> Result<Option<Setting>, Error> {
@@ -174,12 +261,10 @@ impl<'a> Search<'a> {
     }
 
     /// Adds what it would take to meet the goals.
-    fn add_options(&mut self, tuning: &mut Tuning, unrestricted: Option<&'a Settings>) -> Result<(), Error> {
+    fn add_options(&mut self, tuning: &mut Tuning, unrestricted: Option<&Settings>) -> Result<(), Error> {
         let mut excluded = None;
         if let Some(unrestricted) = unrestricted {
-            let own = std::mem::replace(&mut self.settings, unrestricted);
-            excluded = self.advisable()?;
-            self.settings = own;
+            excluded = self.among(unrestricted.clone(), |search| search.best_change(&tuning.current))?;
         }
         if excluded.is_none() && tuning.advice == Advice::NoSetting {
             let found = self.find(Choice::Valid)?;
@@ -270,13 +355,13 @@ impl<'a> Search<'a> {
 
     /// The intervals to try, in this order. `None` is the current one.
     fn intervals(&mut self) -> Result<Vec<Option<f64>>, Error> {
-        let (settings, current) =
-            (self.settings, self.settings.current.heartbeat_timing().interval.seconds());
+        let (intervals, current) =
+            (self.settings.intervals.clone(), self.settings.current.heartbeat_timing().interval.seconds());
         let smallest_share = self
             .goals
             .detection
             .map_or(SHARE_WITHOUT_GOAL, |goal| goal.limit.seconds() / MOST_HEARTBEATS / current);
-        let halves = settings.intervals.halves(smallest_share.min(SHARE_IN_ANY_CASE));
+        let halves = intervals.halves(smallest_share.min(SHARE_IN_ANY_CASE));
         if self.goals.messages.is_none() {
             return Ok(halves);
         }
@@ -285,7 +370,7 @@ impl<'a> Search<'a> {
             cheap.extend(self.has_cheap_setting(*interval)?.then_some(*interval));
         }
         if cheap.is_empty() {
-            for interval in settings.intervals.longer() {
+            for interval in intervals.longer() {
                 if self.has_cheap_setting(Some(interval))? {
                     return Ok(vec![Some(interval)]);
                 }
@@ -376,4 +461,11 @@ impl<'a> Search<'a> {
         }
         Ok(None)
     }
+}
+
+/// Whether the values of a parameter clearly change one of the times of a scenario.
+fn moves(alone: &Settings, time: fn(TimeScale) -> f64) -> bool {
+    let current = time(alone.current.time_scale());
+    let mut others = alone.with_interval(None).map(|setting| time(setting.scenario.time_scale()));
+    others.any(|other| other.max(current) > CLEAR_FOR_PARAMETERS * other.min(current))
 }

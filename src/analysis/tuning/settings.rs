@@ -1,4 +1,5 @@
-//! The values that a search tries: one key for the interval, and one for the timeout.
+//! The values that a search tries: one key for the interval, and one for the timeout. Any other parameter of a real system
+//! can take the place of the timeout.
 
 use crate::analysis::theory::is_overloaded;
 use crate::base::config::formula::{FormulaValue, PathLookup};
@@ -7,7 +8,7 @@ use crate::base::error::{Error, printable};
 use crate::base::units::numbers::precise_number;
 use crate::base::units::time::Span;
 use crate::model::detectors::{TimeoutKey, in_one_unit, rounded_up};
-use crate::model::scenario::{ParameterRole, Scenario};
+use crate::model::scenario::{Parameter, ParameterRole, Scenario};
 use crate::model::topologies::DetectionModel;
 
 /// A scenario with all its possible intervals and timeouts.
@@ -21,6 +22,8 @@ pub(crate) struct Settings {
     pub(crate) files: InputFiles,
     pub(crate) intervals: Axis,
     pub(crate) timeouts: Axis,
+    /// The keys and parameters that must not change.
+    kept: Vec<String>,
 }
 
 /// An interval and a timeout.
@@ -80,6 +83,8 @@ pub(crate) struct Axis {
     values: Vec<f64>,
     /// Whether the user has chosen the values.
     is_chosen: bool,
+    /// Whether it is another parameter in the place of the timeout.
+    is_further: bool,
     /// Its value in the scenario, if that is known.
     current: Option<f64>,
 }
@@ -98,14 +103,8 @@ impl Settings {
     pub(crate) fn of(document: Document, files: InputFiles) -> Result<Settings, Error> {
         let current = Scenario::read(&document, files.clone())?;
         let of_parameter = |role| {
-            let parameter =
-                current.parameters.iter().find(|one| one.role == Some(role) && one.value.is_some())?;
-            let unit = parameter.unit.map(Span::seconds);
-            let mut axis = Axis::new(&parameter.name, unit, parameter.step, role == ParameterRole::Timeout);
-            let range = parameter.min.unwrap_or(0.0)..=parameter.max.unwrap_or(f64::INFINITY);
-            axis.values.retain(|value| range.contains(&rounded(value / unit.unwrap_or(1.0))));
-            axis.current = parameter.value.map(|value| rounded(value * unit.unwrap_or(1.0)));
-            Some(axis)
+            let mut parameters = current.parameters.iter();
+            parameters.find(|one| one.role == Some(role) && one.value.is_some()).map(Axis::of_parameter)
         };
         let own_intervals = Axis::of_intervals(&current);
         let (intervals, timeouts) =
@@ -118,7 +117,7 @@ impl Settings {
             };
         let mut cluster = document.clone();
         cluster.remove("conditions");
-        Ok(Settings { current, document, cluster, files, intervals, timeouts })
+        Ok(Settings { current, document, cluster, files, intervals, timeouts, kept: Vec::new() })
     }
 
     /// If this key overrules a parameter of the system, it is varied in its place.
@@ -131,13 +130,41 @@ impl Settings {
         }
     }
 
-    /// Does not vary the interval or the timeout, if this key sets it. Returns whether it does.
-    pub(crate) fn keep(&mut self, key: &str) -> bool {
-        let axis = match key == self.intervals.key {
-            true => Some(&mut self.intervals),
-            false => Some(&mut self.timeouts).filter(|timeouts| timeouts.is_timeout(key)),
+    /// Does not vary this key or parameter.
+    pub(crate) fn keep(&mut self, key: &str) -> Result<(), Error> {
+        let key = self.current.parameters.iter().find(|one| one.stands_for(key)).map_or(key, |one| &one.name);
+        if [&*self.intervals.key, INTERVAL].contains(&key) {
+            self.intervals.values.clear();
+        } else if self.timeouts.is_timeout(key) {
+            self.timeouts.values.clear();
+        } else if self.current.parameters.iter().all(|one| one.name != key) {
+            let mut names = Vec::from_iter(self.current.parameters.iter().map(|one| &*one.name));
+            if names.is_empty() {
+                names = vec![&self.intervals.key, &self.timeouts.key];
+            }
+            let reason = format!("--keep {}: this is not a setting that could change", printable(key));
+            return Err(Error::invalid(reason).with_help(format!("name one of {}", names.join(", "))));
+        }
+        self.kept.push(key.to_owned());
+        Ok(())
+    }
+
+    /// For each parameter with this role, the settings in which only that parameter changes. With `--over`, there are none.
+    pub(super) fn single_parameters(&self, role: Option<ParameterRole>) -> Vec<Settings> {
+        let may_change = |one: &&Parameter| {
+            let is_kept = self.kept.contains(&one.name) || role.is_some() && self.intervals.values.is_empty();
+            one.role == role
+                && one.value.is_some()
+                && !is_kept
+                && !self.intervals.is_chosen
+                && !self.timeouts.is_chosen
         };
-        axis.map(|axis| axis.values.clear()).is_some()
+        let alone = |one: &Parameter| Settings {
+            intervals: Axis { values: Vec::new(), ..self.intervals.clone() },
+            timeouts: Axis { is_further: true, ..Axis::of_parameter(one) },
+            ..self.clone()
+        };
+        self.current.parameters.iter().filter(may_change).map(alone).collect()
     }
 
     /// Tries only these values: `KEY=1s..5s` or `KEY=2,3,5`. Any other key than the interval replaces the timeout.
@@ -199,7 +226,7 @@ impl Settings {
         Ok(())
     }
 
-    /// Whether there is nothing to vary.
+    /// Whether neither the interval nor the timeout can vary.
     pub(super) fn is_fixed(&self) -> bool {
         self.intervals.values.is_empty() && self.timeouts.values.is_empty()
     }
@@ -238,13 +265,17 @@ impl Settings {
         let values =
             axis.values.iter().filter(|value| axis.is_chosen || leading_digits(**value).is_multiple_of(10));
         let timeouts = values.copied().map(Some).chain(axis.values.is_empty().then_some(None));
-        // Some systems derive the interval from the timeout.
-        let allows_enough_heartbeats = !self.intervals.values.is_empty()
-            || timeouts
-                .clone()
-                .rev()
-                .find_map(|timeout| self.setting(interval, timeout).ok())
-                .is_some_and(|longest| longest.covers_enough_heartbeats());
+        let allows_enough_heartbeats = match axis.is_further {
+            // It must not make things worse, but it need not make up for the timeout.
+            true => self.unchanged().is_ok_and(|current| current.covers_enough_heartbeats()),
+            // Some systems derive the interval from the timeout.
+            false => {
+                let mut longest_first =
+                    timeouts.clone().rev().filter_map(|timeout| self.setting(interval, timeout).ok());
+                !self.intervals.values.is_empty()
+                    || longest_first.next().is_some_and(|longest| longest.covers_enough_heartbeats())
+            }
+        };
         let varied: Vec<&str> = [&self.intervals, axis]
             .into_iter()
             .filter(|axis| !axis.values.is_empty())
@@ -275,11 +306,22 @@ impl Settings {
     fn setting(&self, interval: Option<f64>, timeout: Option<f64>) -> Result<Setting, Error> {
         let mut assignments = Vec::from_iter(interval.map(|value| self.intervals.assignment(value)));
         let changed = timeout.filter(|_| interval.is_some() || timeout != self.timeouts.current);
+        let followers = self.follower_assignments([(&self.intervals, interval), (&self.timeouts, changed)]);
         let interval = interval.map_or(self.current.heartbeat_timing().interval, Span::from_seconds);
         assignments.extend(changed.map_or(Vec::new(), |value| self.timeout_assignments(interval, value)));
+        assignments.extend(followers);
         let scenario = self.read(&self.cluster, &assignments)?;
         let is_round = self.timeouts.is_list() || timeout.is_none_or(is_round);
         Ok(Setting { assignments, scenario, is_round, is_advisable: true, lacks_heartbeats: false })
+    }
+
+    /// The changes to parameters that must go with these new values, such as the deadline for renewing a lease.
+    fn follower_assignments(&self, changes: [(&Axis, Option<f64>); 2]) -> Vec<String> {
+        let changed =
+            changes.map(|(axis, value)| Some((&*axis.key, rounded(value? / axis.unit.unwrap_or(1.0)))));
+        let followers = self.current.following_parameters(&Vec::from_iter(changed.into_iter().flatten()));
+        let free = followers.into_iter().filter(|(name, _)| self.kept.iter().all(|kept| kept != name));
+        free.map(|(name, value)| format!("{name}={}", precise_number(value))).collect()
     }
 
     /// The complete scenario with changes.
@@ -329,7 +371,17 @@ impl Axis {
         let all = decades.flat_map(in_decade);
         let mut values: Vec<f64> = all.map(|value| rounded((value / step).round().max(1.0) * step)).collect();
         values.dedup();
-        Axis { key: key.to_owned(), unit, values, is_chosen: false, current: None }
+        Axis { key: key.to_owned(), unit, values, is_chosen: false, is_further: false, current: None }
+    }
+
+    fn of_parameter(parameter: &Parameter) -> Axis {
+        let unit = parameter.unit.map(Span::seconds);
+        let mut axis =
+            Axis::new(&parameter.name, unit, parameter.step, parameter.role == Some(ParameterRole::Timeout));
+        let range = parameter.min.unwrap_or(0.0)..=parameter.max.unwrap_or(f64::INFINITY);
+        axis.values.retain(|value| range.contains(&rounded(value / unit.unwrap_or(1.0))));
+        axis.current = parameter.value.map(|value| rounded(value * unit.unwrap_or(1.0)));
+        axis
     }
 
     fn of_intervals(scenario: &Scenario) -> Axis {

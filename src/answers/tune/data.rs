@@ -76,7 +76,7 @@ impl Goal {
 }
 
 impl<'a> JsonSetting<'a> {
-    fn of(Tuning { goals, .. }: &Tuning, candidate: &'a Candidate) -> JsonSetting<'a> {
+    fn of(tuning @ Tuning { goals, .. }: &Tuning, candidate: &'a Candidate) -> JsonSetting<'a> {
         let Candidate { setting, detection, risks, baseline } = candidate;
         let [is_fast, is_safe] =
             [GoalKind::Detection, GoalKind::FalsePositives].map(|kind| candidate.meets(kind, goals));
@@ -85,7 +85,7 @@ impl<'a> JsonSetting<'a> {
         JsonSetting {
             interval: in_one_unit(setting.interval()),
             timeout: in_one_unit(setting.timeout()),
-            settings: lines_to_paste(candidate),
+            settings: lines_to_paste(tuning, candidate),
             set: &setting.assignments,
             detection: Goal::of(goals.detection, is_fast, "s".to_owned(), detection.time),
             false_positives: Goal::of(

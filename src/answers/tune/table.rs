@@ -6,6 +6,7 @@ use crate::answers::long_term::is_only_limit;
 use crate::base::units::numbers::{
     byte_rate, format_number, format_seconds, round_to_two_digits, short_duration, short_number,
 };
+use crate::model::scenario::Parameter;
 
 /// Lower rates are not shown, because something else will go wrong first.
 const NEGLIGIBLE: f64 = 0.001;
@@ -19,29 +20,35 @@ pub(super) fn comparison(tuning: &Tuning) -> ReportTable {
     let short = |name: String| {
         if name.len() > 28 { name.rsplit('.').next().unwrap_or_default().to_owned() } else { name }
     };
-    let names = values_of(chosen).into_iter().map(|(name, _)| short(name)).chain(figures.map(str::to_owned));
+    let names =
+        values_of(tuning, chosen).into_iter().map(|(name, _)| short(name)).chain(figures.map(str::to_owned));
     let is_current = chosen.setting.assignments.is_empty();
     let heading = match (is_current, tuning.meets_goals()) {
         (true, _) => "your settings",
         (false, true) => "recommended",
         (false, false) => "nearest",
     };
-    let mut columns = vec![("", names.collect()), (heading, cells(chosen, goals, true))];
-    columns.extend((goals.count() > 0).then(|| ("goal", judgements(chosen, goals))));
-    columns.extend((!is_current).then(|| ("before", cells(current, goals, false))));
+    let mut columns = vec![("", names.collect()), (heading, cells(tuning, chosen, true))];
+    columns.extend((goals.count() > 0).then(|| ("goal", judgements(tuning))));
+    columns.extend((!is_current).then(|| ("before", cells(tuning, current, false))));
     let (headings, columns): (Vec<&str>, Vec<Vec<String>>) = columns.into_iter().unzip();
     let row = |row: usize| columns.iter().map(|column| column[row].clone()).collect();
     ReportTable::new(&headings, (0..columns[0].len()).map(row).collect())
 }
 
-/// The interval and the timeout, with the names that the real system gives them.
-pub(super) fn values_of(Candidate { setting, .. }: &Candidate) -> Vec<(String, String)> {
-    let varied = setting.scenario.parameters.iter().filter(|parameter| parameter.role.is_some());
-    let values: Vec<_> = varied
-        .map(|one| Some((one.name.clone(), one.format(one.value?))))
-        .collect::<Option<_>>()
-        .unwrap_or_default();
+/// The interval, the timeout and what else changes, with the names that the real system gives them.
+fn values_of(tuning: &Tuning, Candidate { setting, .. }: &Candidate) -> Vec<(String, String)> {
+    let [chosen, current] = [&tuning.chosen, &tuning.current].map(|candidate| &candidate.setting.scenario);
+    let changes =
+        |one: &Parameter| chosen.parameters_unlike(current).any(|(changed, _)| changed.name == one.name);
+    let shown = setting.scenario.parameters.iter().filter(|one| one.role.is_some() || changes(one));
+    let values: Vec<_> = shown.map(value_of).collect::<Option<_>>().unwrap_or_default();
     if values.is_empty() { times_of(setting) } else { values }
+}
+
+/// The name of a parameter, and its value as the system writes it.
+pub(super) fn value_of(parameter: &Parameter) -> Option<(String, String)> {
+    Some((parameter.name.clone(), parameter.format(parameter.value?)))
 }
 
 /// The interval and the timeout, with the names that hbsim gives them.
@@ -63,7 +70,7 @@ pub(super) fn rate_text(goals: &Goals, rate: f64) -> String {
 }
 
 /// Without `all_limits`, an upper limit is only shown if the estimate would seem to meet a goal that is missed.
-fn cells(candidate: &Candidate, goals: &Goals, all_limits: bool) -> Vec<String> {
+fn cells(tuning @ Tuning { goals, .. }: &Tuning, candidate: &Candidate, all_limits: bool) -> Vec<String> {
     let (time, rate, traffic) =
         (candidate.detection.time, candidate.false_positives(goals), candidate.baseline);
     let limit = goals.detection_or_default().limit.seconds();
@@ -98,12 +105,12 @@ fn cells(candidate: &Candidate, goals: &Goals, all_limits: bool) -> Vec<String> 
     if all_limits {
         messages += &format!(", {}", byte_rate(traffic.bytes_per_s));
     }
-    let values = values_of(candidate).into_iter().map(|(_, value)| value);
+    let values = values_of(tuning, candidate).into_iter().map(|(_, value)| value);
     let failover = candidate.detection.failover.map(short);
     values.chain([detection, pause, outage, false_positives, messages]).chain(failover).collect()
 }
 
-fn judgements(candidate: &Candidate, goals: &Goals) -> Vec<String> {
+fn judgements(tuning @ Tuning { chosen: candidate, goals, .. }: &Tuning) -> Vec<String> {
     let judged = |goal: Option<String>, is_met: Option<bool>| match goal.zip(is_met) {
         Some((goal, is_met)) => format!("{goal}: {}", if is_met { "met" } else { "not met" }),
         None => String::new(),
@@ -113,7 +120,7 @@ fn judgements(candidate: &Candidate, goals: &Goals) -> Vec<String> {
         judged(goal.map(format_seconds), goal.map(|goal| seconds >= goal))
     };
     let limit = goals.detection.map(|goal| format!("< {}", format_seconds(goal.limit.seconds())));
-    let mut cells = vec![String::new(); values_of(candidate).len()];
+    let mut cells = vec![String::new(); values_of(tuning, candidate).len()];
     cells.extend([
         judged(limit, candidate.meets(GoalKind::Detection, goals)),
         survived(candidate.risks.survival.pause),

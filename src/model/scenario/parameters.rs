@@ -43,6 +43,8 @@ crate::table! {
         /// Other keys that depend on parameters.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         sets: Vec<DependentKey> = config::default(Vec::new()),
+        /// The value that `hbsim tune` gives it when it changes a parameter in this formula.
+        follows: Option<Formula> = optional().such_as("ttl / 3"),
         /// Its line in the configuration of the system. `{}` stands for the number.
         line: Description = required("session.timeout.ms={}"),
         /// Where this line belongs.
@@ -133,6 +135,11 @@ impl Parameter {
         precise_number(value) + rest.split(|c: char| !c.is_alphabetic()).next().unwrap_or_default()
     }
 
+    /// Whether it is nothing but another name for this key.
+    pub(crate) fn stands_for(&self, key: &str) -> bool {
+        self.equals.as_path().is_some_and(|path| path == key)
+    }
+
     /// Its own line and those that it needs, each after its place.
     fn lines(&self, values: &Values<'_>) -> Vec<[&str; 2]> {
         let mut lines = vec![[self.place.0.as_str(), &self.line.0]];
@@ -209,7 +216,8 @@ fn check_formulas(parameters: &[Parameter], rules: &[Rule], diagnostics: &Diagno
         Values(parameters.iter().map(|one| (one.name.as_str(), one.with_unit(one.default))).collect());
     let of_keys = parameters.iter().flat_map(|parameter| &parameter.sets).map(|dependent| &dependent.to);
     let of_lines = parameters.iter().flat_map(|parameter| &parameter.needs).flat_map(|needed| &needed.when);
-    for formula in of_keys.chain(of_lines).chain(rules.iter().map(|rule| &rule.when)) {
+    let followed = parameters.iter().flat_map(|parameter| &parameter.follows);
+    for formula in of_keys.chain(followed).chain(of_lines).chain(rules.iter().map(|rule| &rule.when)) {
         if let Some(unknown) = formula.paths.iter().find(|path| defaults.lookup(&path.steps).is_none()) {
             let help = format!("the parameters are {}", names(parameters));
             diagnostics.add(
@@ -337,12 +345,49 @@ impl Scenario {
         self.parameters.iter().filter_map(change).collect()
     }
 
+    /// The names and the new values of the parameters that follow these changed ones.
+    pub(crate) fn following_parameters(&self, changed: &[(&str, f64)]) -> Vec<(&str, f64)> {
+        let mut values = Values::of(&self.parameters);
+        let new_value =
+            |name: &str| changed.iter().find(|(changed, _)| *changed == name).map(|(_, value)| *value);
+        for parameter in &self.parameters {
+            values.0.extend(
+                new_value(&parameter.name).map(|value| (&*parameter.name, parameter.with_unit(value))),
+            );
+        }
+        let following = self.parameters.iter().filter_map(|parameter| {
+            let formula = parameter.follows.as_ref()?;
+            formula.paths.iter().find_map(|path| new_value(&path.steps.join(".")))?;
+            let value = parameter.without_unit(&formula.evaluate(&values).ok()??)?;
+            (Some(value) != parameter.value).then_some((&*parameter.name, value))
+        });
+        following.collect()
+    }
+
+    /// The parameters that have another value in `other`, with that value.
+    pub(crate) fn parameters_unlike<'a>(
+        &'a self,
+        other: &'a Scenario,
+    ) -> impl Iterator<Item = (&'a Parameter, f64)> {
+        let pairs = self.parameters.iter().zip(&other.parameters);
+        pairs.filter_map(|(own, other)| {
+            let (own_value, other_value) = own.value.zip(other.value)?;
+            (precise_number(own_value) != precise_number(other_value)).then_some((own, other_value))
+        })
+    }
+
     /// The configuration of the real system: its interval, its timeout, and all other parameters that were changed.
     pub fn lines_to_paste(&self) -> Vec<String> {
+        self.lines_of(
+            self.parameters.iter().filter(|one| one.role.is_some() || one.changed_value().is_some()),
+        )
+    }
+
+    /// The configuration of the real system for some of its parameters.
+    pub(crate) fn lines_of<'a>(&'a self, parameters: impl Iterator<Item = &'a Parameter>) -> Vec<String> {
         let (mut lines, mut last_place, values) = (Vec::new(), "", Values::of(&self.parameters));
-        for parameter in &self.parameters {
-            let value = if parameter.role.is_some() { parameter.value } else { parameter.changed_value() };
-            let Some(value) = value else { continue };
+        for parameter in parameters {
+            let Some(value) = parameter.value else { continue };
             for [place, line] in parameter.lines(&values) {
                 if std::mem::replace(&mut last_place, place) != place {
                     lines.push(format!("# {place}"));

@@ -100,12 +100,13 @@ fn the_rule_changes_as_little_as_the_goals_require() {
         ("without a goal for speed, the timeout is just long enough", "--survive 18s", "5s", "26s"),
         ("only a goal for messages lengthens the interval", "--messages <4/s", "8s", "24s"),
         (
-            "a value of --set stays",
+            "settings of --set that meet the goals stay",
             "--detect 10s --set topology.interval=4s --set detector.misses=1",
             "4s",
             "4s",
         ),
-        ("so does one of two", "--detect 10s --set detector.misses=4", "1s", "4s"),
+        ("otherwise they change", "--detect 10s --set detector.misses=4", "2.5s", "9.5s"),
+        ("a value of --keep stays", "--detect 10s --set detector.misses=4 --keep misses", "1s", "4s"),
         (
             "--over limits the values",
             "--detect 10s --over topology.interval=1s..2s,detector.misses=3,4,9",
@@ -116,6 +117,61 @@ fn the_rule_changes_as_little_as_the_goals_require() {
         let found = &result(&format!("first --nodes 30 --in zone {options}"))["recommendation"];
         assert_eq!([&found["interval"], &found["timeout"]], [interval, timeout], "{rule}");
     }
+}
+
+/// Most rows are questions from public threads.
+#[test]
+fn the_headline_and_the_lines_to_paste_name_exactly_what_must_change() {
+    let lease = "--set leader-elect-lease-duration=30 --set leader-elect-renew-deadline=20";
+    for (question, changes, line) in [
+        ("kubernetes-readiness --nodes 3 --survive 37s", "failureThreshold=5", "failureThreshold: 5"),
+        ("kubernetes-liveness --nodes 3 --survive 22s", "timeoutSeconds=4", "timeoutSeconds: 4"),
+        (
+            "kubernetes-liveness --nodes 3 --survive 22s --keep timeoutSeconds",
+            "failureThreshold=4",
+            "failureThreshold: 4",
+        ),
+        ("kubernetes-eviction --nodes 6 --detect 180s", "tolerationSeconds=110", "tolerationSeconds: 110"),
+        ("kubernetes-eviction --nodes 6 --survive 10m", "tolerationSeconds=600", "tolerationSeconds: 600"),
+        ("consul-check --nodes 3 --survive 25s", "timeout=36s", "timeout = \"36s\""),
+        (
+            "kafka-consumer --nodes 6 --set session.timeout.ms=10000 --survive 20s",
+            "session.timeout.ms=30000",
+            "session.timeout.ms=30000",
+        ),
+        (
+            &format!("kubernetes-leader-election {lease} --survive 60s"),
+            "leader-elect-lease-duration=70s and leader-elect-renew-deadline=65s",
+            "--leader-elect-renew-deadline=65s",
+        ),
+        (
+            "aws-target --nodes 3 --survive 10m",
+            "HealthCheckIntervalSeconds=75 and UnhealthyThresholdCount=10",
+            "75",
+        ),
+    ] {
+        let result = result(question);
+        let answer = result["answer"].as_str().expect("a text");
+        assert!(answer.starts_with(&format!("Use {changes}. ")), "{question}: {answer}");
+        let lines = result["recommendation"]["settings"].as_array().expect("a list").iter();
+        let lines: Vec<&str> =
+            lines.filter_map(Value::as_str).filter(|line| !line.starts_with('#')).collect();
+        assert_eq!(lines.len(), changes.matches('=').count(), "{question}: {lines:?}");
+        assert!(lines.iter().any(|own| own.contains(line)), "{question}: {lines:?}");
+    }
+}
+
+#[test]
+fn a_kept_value_that_misses_a_goal_is_named_as_an_option() {
+    let result = result(
+        "kafka-consumer --nodes 6 --set session.timeout.ms=10000 --survive 20s --keep session.timeout.ms",
+    );
+    assert!(
+        result["answer"]
+            .as_str()
+            .is_some_and(|text| text.starts_with("No setting within the limits of --keep"))
+    );
+    assert_eq!(result["excluded"]["timeout"], "30s");
 }
 
 /// A heartbeat every 5 s and a timeout of 15 s survive anything below 10 s.
@@ -165,7 +221,7 @@ fn the_answer_says_what_it_rests_on() {
             0,
             "leaves out the partition in faults.0, which occurs only once",
         ),
-        ("haproxy --set inter=2s --set fall=3 --detect 1s".to_owned(), 1, "Your settings are not shown"),
+        ("haproxy --keep inter,fall --detect 1s".to_owned(), 1, "Your settings are not shown"),
     ] {
         let output = tune(&arguments);
         let answer = output.stdout.split("\n\n").next().unwrap_or_default().replace('\n', " ");
@@ -209,7 +265,9 @@ fn simulated_results_do_not_depend_on_the_threads() {
 #[test]
 fn invalid_searches_are_rejected() {
     for (arguments, message) in [
-        ("first --over topology.interval=1s,2s", "--over has no effect without a goal"),
+        ("first --over topology.interval=1s,2s", "--over have no effect without a goal"),
+        ("first --keep interval", "--keep and --over have no effect without a goal"),
+        ("haproxy --detect 9s --keep falls", "name one of inter, fall, rise"),
         ("first --survive 0s", "--survive must be greater than 0s"),
         ("first --messages 100", "write it like \"< 100/s\""),
         ("first --detect 9s --over topology.interval", "`=` is missing"),
