@@ -58,6 +58,10 @@ PING_LOG = GC_LOG.with_name("ping.log")
             "tune kafka-consumer --detect 40s --false-positives 1/month --survive 9s",
         ),
         (
+            lambda: hbsim.tune("haproxy", {"fall": 5}, detect="12s", keep="fall", out="out"),
+            "tune haproxy --set fall=5 --detect 12s --keep fall",
+        ),
+        (
             lambda: hbsim.tune("kafka-consumer", messages="50/s", over={"topology.interval": "4s,5s"}, out="out"),
             "tune kafka-consumer --messages 50/s --over topology.interval=4s,5s",
         ),

@@ -113,6 +113,7 @@ def tune(
     false_positives: str | None = None,
     survive: str | timedelta | None = None,
     messages: str | None = None,
+    keep: str | Iterable[str] | None = None,
     over: Changes | None = None,
     **options: Unpack[Options],
 ) -> Results:
@@ -121,11 +122,14 @@ def tune(
     hbsim.tune("kafka-consumer", detect="< 40s", false_positives="< 1/quarter")
 
     The column `setting` names the rows, such as "recommendation" and "current". If no setting meets all goals, there
-    is no recommendation, and `missed_goal` is true. `over` limits the search: {"topology.interval": "1s..5s"}.
+    is no recommendation, and `missed_goal` is true. `changes` are the settings that you have.
+
+    `keep` names settings that must not change. `over` limits the search: {"topology.interval": "1s..5s"}.
     """
     arguments = command("tune", [scenario], changes, options, Options)
     arguments += option("--detect", detect) + option("--false-positives", false_positives)
-    arguments += option("--survive", survive) + option("--messages", messages) + assignments("--over", over)
+    arguments += option("--survive", survive) + option("--messages", messages)
+    arguments += option("--keep", keep) + assignments("--over", over)
     return simulate(arguments, options, main_table="settings")
 
 

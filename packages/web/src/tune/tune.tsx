@@ -4,7 +4,7 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { quick, slow } from "../engine/engine";
 import { useAnswer, useBuiltIn, useMeasured } from "../engine/hooks";
-import type { BuiltIn, Description, Goals, Logs, Report, Tuning } from "../engine/types";
+import type { BuiltIn, Description, Goals, Logs, Tuning } from "../engine/types";
 import { assignment, changedScenario, type Link, type LinkProps, valueIn, withValue, writeLink } from "../link";
 import { Code, CopyButton } from "../parts/buttons";
 import { Blocks, Headline } from "../parts/report";
@@ -48,12 +48,8 @@ export function Tune({ link, change }: LinkProps) {
   const described = useAnswer<Description>(quick, entered && { describe: { scenario: entered } });
   const { isAllowed, question } = usePermission(described);
 
-  // A search keeps the values of --set. The visitor's settings are only its start, so they become part of the text.
-  const text = link.set.length > 0 && described.fresh?.data.resolved;
-  const start = entered && text ? { ...entered, name: "standard input", text, set: [], nodes: null } : entered;
-  const network = link.in || (text ? "zone" : "");
-  const conditions = hasLogs ? measured.fresh : network ? { built_in: network } : null;
-  const scenario = start && isAllowed && conditions !== undefined ? { ...start, conditions } : undefined;
+  const conditions = hasLogs ? measured.fresh : link.in ? { built_in: link.in } : null;
+  const scenario = entered && isAllowed && conditions !== undefined ? { ...entered, conditions } : undefined;
   const tuned = useAnswer<Tuning>(slow, scenario && { tune: { scenario, ...goalsOf(link) } });
 
   return (
@@ -80,33 +76,23 @@ export function Tune({ link, change }: LinkProps) {
                   link={link}
                 />
               )}
-              <p class="note">{report.footer.join(" ")}</p>
               <div class="row">
                 <a class="button" href={linkToWatch(link, system, data)}>
                   Watch it
                 </a>
-                <CopyButton
-                  label="Copy as Markdown"
-                  text={markdown({ ...report, command: wholeCommand(link, system, report) })}
-                />
+                <CopyButton label="Copy as Markdown" text={markdown(report)} />
               </div>
               <p class="note">
                 The replay has the crashes of the preset. Some systems notice those sooner than a dead machine.
                 {hasLogs && " It does not use your logs."}
               </p>
-              <Code text={wholeCommand(link, system, report)} />
+              <Code text={report.command} />
             </>
           )}
         </Result>
       </div>
     </div>
   );
-}
-
-/** With settings of the visitor, `hbsim tune` reads the changed scenario from `hbsim show`. */
-function wholeCommand({ set, nodes }: Link, system: string, { command }: Report): string {
-  const options = set.map((setting) => `--set '${setting.replaceAll("'", "'\\''")}'`).join(" ");
-  return options ? `hbsim show ${system} ${options}${nodes && ` --nodes ${nodes}`} --resolved | ${command}` : command;
 }
 
 function linkToWatch({ nodes, seed, embed, set, ...link }: Link, scenario: string, { recommendation }: Tuning): string {
