@@ -225,7 +225,11 @@ impl<'a> TopologiesReport<'a> {
         let target = self.comparison.target;
         let point = |point: &Point| Some((detection(point)?.value, point.estimates.get(target.metric)?));
         let curve = |row: &Row<'_>| {
-            curve_through(row.kind.to_owned(), row.topology.curve.points.iter().filter_map(point))
+            let points = &row.topology.curve.points;
+            // After the first timeout without false positives, further ones would only stretch the axis.
+            let with_some = points.iter().rposition(|point| point.bounds(target.metric).value > 0.0);
+            let shown = points.iter().take(with_some.map_or(1, |last| last + 2));
+            curve_through(row.kind.to_owned(), shown.filter_map(point))
         };
         let curves: Vec<Curve> = self.rows.iter().map(curve).collect();
         let heights =

@@ -14,7 +14,7 @@ pub(super) struct Asset {
 /// The style sheet.
 pub(super) const STYLE: Asset = Asset {
     text: include_str!("assets/page.css"),
-    checksum: "ullNQdrikTpJt9mLH/E4sNj8BMI45w9XGn+MSsCAyWs=",
+    checksum: "ExqR037NWu1ScWvLG1GnG38fhDAUZL+najOu3R3KwWA=",
     licence: "",
 };
 
