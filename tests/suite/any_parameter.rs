@@ -1,7 +1,7 @@
 //! `hbsim tune` finds a setting whenever changing a single parameter of a real system meets the goal.
 
 use hbsim::internals::built_in;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::program::hbsim;
 
@@ -28,7 +28,14 @@ fn tune(system: &str, options: &[&str]) -> Option<Value> {
     serde_json::from_str(&output.stdout).ok()
 }
 
-/// The names of the parameters of a system, each with other values.
+/// A review does not warn of too few heartbeats, but a search does. Then it offers its setting as an option.
+fn finds_setting(result: &Value) -> bool {
+    let option = &result["excluded"];
+    let lacks_only_heartbeats = option["warnings"] == json!(["the timeout covers fewer than 3 heartbeats"]);
+    result["recommendation"].is_object() || lacks_only_heartbeats && option["misses"] == json!([])
+}
+
+/// Arguments for `--set`, each of which changes one parameter of a system.
 fn changes(text: &str) -> Vec<String> {
     let scenario: toml::Table = text.parse().expect("TOML");
     let number = |value: &toml::Value| value.as_float().or(value.as_integer().map(|whole| whole as f64));
@@ -73,7 +80,7 @@ fn check(is_checked: fn(&str) -> bool) {
                 .then(|| format!("--survive={survival:.3}s"));
             for goal in faster.into_iter().chain(safer) {
                 goals_with_change += 1;
-                if tune(system.name(), &[&goal]).expect("an answer")["recommendation"].is_null() {
+                if !finds_setting(&tune(system.name(), &[&goal]).expect("an answer")) {
                     failures.push(format!("{} {goal}, although {change} meets it", system.name()));
                 }
             }

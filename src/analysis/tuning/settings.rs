@@ -286,13 +286,23 @@ impl Settings {
             let scenario = &setting.scenario;
             let is_usable = self.intervals.has_effect(interval, scenario)
                 && axis.has_effect(timeout, scenario)
-                && self.leaves_time_to_reply(scenario);
+                && self.leaves_time_to_reply(scenario)
+                && self.has_kept_values(scenario);
             setting.lacks_heartbeats = allows_enough_heartbeats && !setting.covers_enough_heartbeats();
             setting.is_advisable = !setting.lacks_heartbeats
                 && !scenario.has_trap_about(&varied)
                 && timing_problems(scenario).is_empty();
             is_usable.then_some(setting)
         })
+    }
+
+    /// A system can derive a kept value from one that varies, such as the interval from the timeout.
+    fn has_kept_values(&self, scenario: &Scenario) -> bool {
+        let is_kept = |name: &str| self.kept.iter().any(|kept| kept == name);
+        let has_other_interval =
+            scenario.heartbeat_timing().interval != self.current.heartbeat_timing().interval;
+        !(has_other_interval && is_kept(INTERVAL))
+            && scenario.parameters_unlike(&self.current).all(|(parameter, _)| !is_kept(&parameter.name))
     }
 
     /// Real processes reply more slowly than networks, so a probe never gets much less time than it had.

@@ -57,6 +57,7 @@ fn goals_that_are_not_shown_are_not_met() {
             "first --detect 10s --nodes 50 --replications 4 --set faults.0.for=1ms --over topology.interval=1s",
             "100 % of the crashes",
         ),
+        ("etcd-lease --nodes 3 --survive 60s --keep interval", "within the limits of --keep"),
         ("swim --nodes 10 --detect max<1m --over topology.interval=1s", "no simulation shows a maximum"),
         ("kubernetes-node --nodes 20 --detect 30s --false-positives 1/week", "HTTP/2"),
         ("kubernetes-node --nodes 20 --detect 2s", "The fastest advisable setting that was found needs"),
