@@ -113,6 +113,7 @@ export interface Description {
   swept: string[];
   faults: number;
   time_s: number;
+  plain_time_s: number;
   numbers: Record<string, number>;
   parameters: Parameter[];
 }

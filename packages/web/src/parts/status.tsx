@@ -60,9 +60,9 @@ export function Result<T>({ asked, children }: { asked: Asked<T>; children: (res
 }
 
 /** Whether what is described may be simulated, and else the question for the visitor. */
-export function usePermission(described: Asked<Answer<Description>>) {
+export function usePermission(described: Asked<Answer<Description>>, time: "time_s" | "plain_time_s" = "time_s") {
   const [allowedSeconds, setAllowedSeconds] = useState(MAX_UNASKED_SECONDS);
-  const seconds = (described.fresh?.data.time_s ?? 0) * SLOWDOWN;
+  const seconds = (described.fresh?.data[time] ?? 0) * SLOWDOWN;
   const question = seconds > allowedSeconds && (
     <p class="warning" role="status">
       This takes about {formatDuration(seconds, 2)} here.{" "}
