@@ -43,7 +43,9 @@ export function TradeOff({ tuning, scenario, description, link }: Props) {
   const false_positives = `< 1000000000/${unit.replace("per ", "")}`;
   const others = useAnswers<Tuning>(
     slow,
-    scenario ? settings.map((set) => ({ tune: { scenario: { ...scenario, set: [...scenario.set, set] }, false_positives } })) : [],
+    scenario
+      ? settings.map((set) => ({ tune: { scenario: { ...scenario, set: [...scenario.set, set] }, false_positives } }))
+      : [],
   );
   const named = { recommended: tuning.recommendation, nearest: tuning.best, slower: tuning.slower };
   const points = [
