@@ -330,8 +330,8 @@ fn a_monitor_exits_even_if_it_could_be_replaced_later() {
 fn two_spellings_of_one_setting_get_the_same_advice() {
     let [by_parameter, by_key] = ["phi_convict_threshold=12", "detector.threshold=12"].map(|setting| {
         let result = json("", &format!("tune cassandra --nodes 3 --in {QUIET} --detect 15s --set {setting}"));
-        assert_eq!(result["excluded"]["misses"], serde_json::json!([]), "{setting}: {result}");
-        (result["answer"].clone(), number(&result["excluded"]["detection"]["value"]))
+        assert_eq!(result["recommendation"]["misses"], serde_json::json!([]), "{setting}: {result}");
+        (result["answer"].clone(), number(&result["recommendation"]["detection"]["value"]))
     });
     assert!(
         by_parameter.0 == by_key.0 && (by_parameter.1 / by_key.1 - 1.0).abs() < 0.2,

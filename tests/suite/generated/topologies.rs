@@ -10,13 +10,13 @@ const AS_TABLE: [&str; 3] = ["--format", "csv", "--all-columns"];
 
 #[test]
 fn plain_runs_repeat_each_row() {
-    check(0..8);
+    check(0..20);
 }
 
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn plain_runs_repeat_each_row_in_many_more_scenarios() {
-    check(8..200);
+    check(20..200);
 }
 
 fn check(seeds: Range<u64>) {
