@@ -83,7 +83,7 @@ const MIN_AGREEING: &[(&str, usize)] = &[
     ("hierarchical", 3),
     ("leader", 1),
     ("peers", 3),
-    ("which-topology", 3),
+    ("lossy-network", 3),
     ("gossip", 1),
     ("swim", 1),
 ];
