@@ -2,11 +2,12 @@
 
 use std::io;
 
-use crate::analysis::theory::wrong_opinions_per_pair_day;
+use crate::analysis::theory::{self, wrong_opinions_per_pair_day};
 use crate::answers::formats::{DataColumn, DataFormat, DataTable};
 use crate::base::statistics::{Estimate, Interval};
 use crate::base::units::numbers::precise_number;
 use crate::engine::outcome::digest::Digest;
+use crate::model::faults::FaultConfig;
 use crate::model::metrics::{Estimates, Metric, RunRecord};
 use crate::model::scenario::Scenario;
 
@@ -104,13 +105,15 @@ impl Summary {
     }
 }
 
-/// Below its limit, a node handles all messages of an interval within that interval. Above, they wait ever longer, and the
-/// queue may take more than a run to fill. A pause also makes messages wait long, but not most of them.
+/// Just above the limit, a queue may take longer than a run to fill, so the calculated load counts. It leaves out duplicates
+/// and slow nodes, which show in the runs: most messages wait, and for long. But a pause has that effect, too.
 fn is_overloaded(scenario: &Scenario, estimates: &Estimates) -> bool {
     let is_above = |metric, limit: f64| estimates.value(metric).is_some_and(|value| value > limit);
     let interval = scenario.heartbeat_timing().interval.seconds();
-    is_above(Metric::QueuedShare, 0.5)
-        && (is_above(Metric::QueueWaitMean, interval) || is_above(Metric::MessagesDropped, 0.0))
+    let has_backlog = is_above(Metric::QueuedShare, 0.5)
+        && (is_above(Metric::QueueWaitMean, interval) || is_above(Metric::MessagesDropped, 0.0));
+    let has_pauses = scenario.faults.iter().any(|fault| matches!(fault, FaultConfig::Pause(_)));
+    theory::is_overloaded(scenario) || has_backlog && !has_pauses
 }
 
 /// The names of the columns of `runs.csv`.

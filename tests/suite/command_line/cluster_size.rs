@@ -14,7 +14,7 @@ fn the_answer_says_where_overload_begins_and_where_it_cannot() {
     let (slow, mixed) = ("centralized at 2 ms", "centralized at 2 ms,hierarchical at 2 ms,swim");
     for (nodes, cases, expected, unexpected) in [
         ("400,700", slow, "Overload begins between 400 and 700 nodes. The sizes without", "not simulated"),
-        ("490,530", slow, "Overload begins between 490 and 530 nodes.", "not simulated"),
+        ("495,505", slow, "Overload begins between 495 and 505 nodes.", "not simulated"),
         ("700,800", slow, "Overload begins at 700 nodes or fewer.", "A crash is detected"),
         ("400,700", slow, "s, overload", "A node is"),
         ("700", mixed, "A node is overloaded (centralized at 2 ms).", "Overload begins"),
@@ -35,16 +35,17 @@ fn the_answer_says_where_overload_begins_and_where_it_cannot() {
 }
 
 #[test]
-fn a_paused_monitor_is_not_overloaded() {
-    let pause = "faults.1={kind='pause',nodes='m0',at='40s',for='16s'}";
-    let text = sweep("20,50", "centralized at 0.2 ms", &["--set", pause]);
-    assert!(!text.to_lowercase().contains("overload"), "{text}");
-}
-
-#[test]
-fn a_longer_interval_moves_the_limit() {
-    let text = sweep("700,1500", "pull at 2 ms", &["--set", "interval=2s"]);
-    assert!(shows(&text, "Overload begins between 700 and 1500 nodes."), "{text}");
+fn the_limit_depends_on_the_messages_that_arrive_and_not_on_pauses() {
+    for (change, nodes, limit) in [
+        ("faults.1={kind='pause',nodes='m0',at='40s',for='16s'}", "20,50", None),
+        ("faults.1={kind='pause',nodes='m0',at='35s',for='60s'}", "100,700", Some("between 100 and 700")),
+        ("interval=2s", "700,1500", Some("between 700 and 1500")),
+        ("network.duplicate=0.9", "100,300", Some("between 100 and 300")),
+    ] {
+        let text = sweep(nodes, "centralized at 2 ms", &["--set", change]);
+        let found = text.split_once("Overload begins ").and_then(|(_, rest)| rest.split(" nodes").next());
+        assert_eq!(found, limit, "{change}: {text}");
+    }
 }
 
 #[test]
