@@ -9,7 +9,7 @@ use crate::base::config::{Assignment, Document, InputFile, InputFiles, Value, cl
 use crate::base::error::{Error, SourceLocation, printable};
 use crate::model::scenario::built_in::{self, BuiltIn};
 use crate::model::scenario::{
-    NODES, Scenario, full_path, remove_empty_tables, set_cluster_size, use_conditions_file,
+    NODES_KEY, Scenario, full_path, remove_empty_tables, set_cluster_size, use_conditions_file,
 };
 use crate::model::sweep::Sweep;
 
@@ -90,7 +90,7 @@ impl ScenarioInput {
             let source = format!("--set {set}");
             let path =
                 full_path(&document, &set.key).map_err(|reason| Error::in_argument(&source, reason))?;
-            change(&mut document, &source, &path, &set.value)?;
+            set_from_argument(&mut document, &source, &path, &set.value)?;
         }
         for (key, number) in [("seed", self.seed), ("replications", self.replications.map(u64::from))] {
             if let Some(number) = number {
@@ -98,7 +98,7 @@ impl ScenarioInput {
             }
         }
         if let Some(nodes) = self.nodes {
-            change(&mut document, &format!("--nodes {nodes}"), NODES, &nodes.to_string())?;
+            set_from_argument(&mut document, &format!("--nodes {nodes}"), NODES_KEY, &nodes.to_string())?;
         }
         remove_empty_tables(&mut document);
         Ok(document)
@@ -137,8 +137,8 @@ impl ScenarioInput {
 }
 
 /// Sets the value at `path`, as the argument `source` asks.
-fn change(document: &mut Document, source: &str, path: &str, text: &str) -> Result<(), Error> {
-    if path != NODES {
+fn set_from_argument(document: &mut Document, source: &str, path: &str, text: &str) -> Result<(), Error> {
+    if path != NODES_KEY {
         return document.set_value(source, path, text);
     }
     let origin = SourceLocation::Argument(source.into());

@@ -14,7 +14,7 @@ use crate::base::config::Assignment;
 use crate::base::error::Error;
 use crate::engine::control::RunControl;
 use crate::model::metrics::{LongTermRate, RunRecord};
-use crate::model::scenario::{NODES, Scenario};
+use crate::model::scenario::{NODES_KEY, Scenario};
 
 /// A run is only simulated again for its timeline if it has fewer events and needs less memory than this.
 const MAX_EVENTS_TO_REPEAT: f64 = 2e7;
@@ -32,7 +32,7 @@ impl RunCommand {
         let scenario = input.read()?;
         input.files.clone_from(&scenario.files);
         let mut assignments = input.set.clone();
-        assignments.extend(input.nodes.map(|nodes| Assignment::new(NODES, nodes)));
+        assignments.extend(input.nodes.map(|nodes| Assignment::new(NODES_KEY, nodes)));
         Ok(RunCommand { scenario, assignments, is_changed: input.is_changed(), counts_by_second })
     }
 

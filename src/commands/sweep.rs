@@ -14,7 +14,7 @@ use crate::base::config::Assignment;
 use crate::base::error::Error;
 use crate::base::units::numbers::counted;
 use crate::engine::outcome::digest::Digest;
-use crate::model::scenario::NODES;
+use crate::model::scenario::NODES_KEY;
 use crate::model::sweep::Sweep;
 
 pub(crate) struct SweepCommand {
@@ -116,7 +116,7 @@ impl SweepCommand {
         let (plan, columns) = (&self.plan, self.columns());
         let (mut report, mut csv) = (SweepReport::new(plan.cells()), CsvColumns::new(columns.names()));
         plan.columns().iter().for_each(|key| csv.include(key));
-        if plan.axes().iter().any(|axis| axis.path == NODES) {
+        if plan.axes().iter().any(|axis| axis.path == NODES_KEY) {
             LOAD_METRICS.iter().for_each(|metric| csv.include(metric.name()));
         }
         let (mut rows, mut fewest_runs) = (Vec::new(), u32::MAX);

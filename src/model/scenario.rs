@@ -36,7 +36,7 @@ use crate::model::clients::{Actions, Clients, ClientsReadContext};
 use crate::model::detectors::{DetectorConfig, HeartbeatTiming};
 use crate::model::faults::{FaultConfig, FaultReadContext};
 use crate::model::topologies::{TopologyConfig, TopologyModel};
-pub(crate) use cluster_size::{NODES, set_cluster_size};
+pub(crate) use cluster_size::{NODES_KEY, set_cluster_size};
 pub(crate) use conditions::{Conditions, use_conditions_file};
 pub(crate) use expectations::Expectation;
 pub(crate) use network::{DeliveryConfig, NetworkConfig};

@@ -14,7 +14,7 @@ mod reading;
 use crate::base::config::formula::Formula;
 use crate::base::config::{Assignment, Document, InputFiles};
 use crate::base::error::{Diagnostics, Error, printable};
-use crate::model::scenario::{NODES, Scenario, remove_empty_tables, set_cluster_size};
+use crate::model::scenario::{NODES_KEY, Scenario, remove_empty_tables, set_cluster_size};
 pub(crate) use arguments::split_axes;
 use axis::CellSetting;
 pub(crate) use axis::SweepAxis;
@@ -98,7 +98,7 @@ impl Sweep {
         // Whole tables are set before their keys.
         settings.sort_by_key(|setting| setting.steps.len());
         for CellSetting { steps, key, value } in settings {
-            let changed = match steps.join(".") == NODES {
+            let changed = match steps.join(".") == NODES_KEY {
                 true => set_cluster_size(&mut document, value.clone(), key),
                 false => document.insert(steps, value.clone(), key),
             };

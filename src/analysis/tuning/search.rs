@@ -176,7 +176,7 @@ impl Search<'_> {
         // Each search for a rate samples faults many times. That is only worth it if there is no answer yet.
         let is_slow = self.goals.false_positives.is_some() || current.risks.is_expensive();
         for alone in self.settings.single_parameters(None) {
-            if best.is_some() && (is_slow || !moves(&alone, |scale| scale.timeout)) {
+            if best.is_some() && (is_slow || !changes_time(&alone, |scale| scale.timeout)) {
                 continue;
             }
             let Some(found) = self.only_changing(alone)? else { continue };
@@ -215,7 +215,7 @@ impl Search<'_> {
     /// A recommendation among settings in which a single parameter varies.
     fn only_changing(&mut self, alone: Settings) -> Result<Option<Setting>, Error> {
         // A rate takes long to find, and a parameter that changes no time is unlikely to be the answer.
-        if self.goals.false_positives.is_some() && !moves(&alone, |scale| scale.longest_timeout) {
+        if self.goals.false_positives.is_some() && !changes_time(&alone, |scale| scale.longest_timeout) {
             return Ok(None);
         }
         self.among(alone, |search| {
@@ -464,7 +464,7 @@ impl Search<'_> {
 }
 
 /// Whether the values of a parameter clearly change one of the times of a scenario.
-fn moves(alone: &Settings, time: fn(TimeScale) -> f64) -> bool {
+fn changes_time(alone: &Settings, time: fn(TimeScale) -> f64) -> bool {
     let current = time(alone.current.time_scale());
     let mut others = alone.with_interval(None).map(|setting| time(setting.scenario.time_scale()));
     others.any(|other| other.max(current) > CLEAR_FOR_PARAMETERS * other.min(current))

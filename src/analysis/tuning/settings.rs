@@ -84,7 +84,7 @@ pub(crate) struct Axis {
     /// Whether the user has chosen the values.
     is_chosen: bool,
     /// Whether it is another parameter in the place of the timeout.
-    is_further: bool,
+    replaces_timeout: bool,
     /// Its value in the scenario, if that is known.
     current: Option<f64>,
 }
@@ -161,7 +161,7 @@ impl Settings {
         };
         let alone = |one: &Parameter| Settings {
             intervals: Axis { values: Vec::new(), ..self.intervals.clone() },
-            timeouts: Axis { is_further: true, ..Axis::of_parameter(one) },
+            timeouts: Axis { replaces_timeout: true, ..Axis::of_parameter(one) },
             ..self.clone()
         };
         self.current.parameters.iter().filter(may_change).map(alone).collect()
@@ -265,7 +265,7 @@ impl Settings {
         let values =
             axis.values.iter().filter(|value| axis.is_chosen || leading_digits(**value).is_multiple_of(10));
         let timeouts = values.copied().map(Some).chain(axis.values.is_empty().then_some(None));
-        let allows_enough_heartbeats = match axis.is_further {
+        let allows_enough_heartbeats = match axis.replaces_timeout {
             // It must not make things worse, but it need not make up for the timeout.
             true => self.unchanged().is_ok_and(|current| current.covers_enough_heartbeats()),
             // Some systems derive the interval from the timeout.
@@ -381,7 +381,7 @@ impl Axis {
         let all = decades.flat_map(in_decade);
         let mut values: Vec<f64> = all.map(|value| rounded((value / step).round().max(1.0) * step)).collect();
         values.dedup();
-        Axis { key: key.to_owned(), unit, values, is_chosen: false, is_further: false, current: None }
+        Axis { key: key.to_owned(), unit, values, is_chosen: false, replaces_timeout: false, current: None }
     }
 
     fn of_parameter(parameter: &Parameter) -> Axis {

@@ -44,7 +44,7 @@ pub(super) const SCRIPTS: [Asset; 3] = [
             include_str!("assets/draw.js"),
             include_str!("assets/page.js"),
         ),
-        checksum: "IQpPTgs/U1c1orKGbwv92TOVVvH+TqXNznm2bUm6v7M=",
+        checksum: "EJolkz+tgXH0hC8ijB4r7g7vTtwyoclk+9SiBe/s72Y=",
         licence: "",
     },
 ];

@@ -7,7 +7,7 @@ use crate::answers::charts::{number_axis, time_axis};
 use crate::answers::formats::chart::NumberAxis;
 use crate::base::units::numbers::sort_by_number;
 use crate::base::units::time::Span;
-use crate::model::scenario::NODES;
+use crate::model::scenario::NODES_KEY;
 use crate::model::sweep::SweepAxis;
 
 /// A logarithmic axis needs to span this factor to have useful ticks.
@@ -39,7 +39,7 @@ impl SweptKey<'_> {
     }
 
     pub(super) fn is_size(&self) -> bool {
-        self.path == NODES
+        self.path == NODES_KEY
     }
 
     /// Its value in a cell, if it is numeric.

@@ -34,7 +34,8 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         }
     }
 
-    /// A node sends or receives this many messages at each of these times. `extra_bytes` is their sum at one time.
+    /// A node sends or receives this many messages at each of these times. Together, those of one time have
+    /// `extra_bytes` beyond the usual size.
     #[inline(always)]
     pub(super) fn count_load(&mut self, node: NodeIndex, times: &[Time], messages: u32, extra_bytes: u64) {
         let state = &mut self.node_states[node.as_usize()];

@@ -9,7 +9,7 @@ use crate::base::error::SourceLocation;
 const MAX_NODES: i64 = u32::MAX as i64;
 
 /// The path of the number of nodes.
-pub(crate) const NODES: &str = "cluster.nodes";
+pub(crate) const NODES_KEY: &str = "cluster.nodes";
 
 /// Gives a scenario this number of nodes. Regions keep their proportions as closely as possible, and each has at least one
 /// node. `origin` is what asks for it.
@@ -23,7 +23,7 @@ pub(crate) fn set_cluster_size(
         Some(ValueKind::Table(regions)) => region_sizes(regions),
         _ => None,
     };
-    let Some(counts) = counts else { return document.insert(&parse_path(NODES)?, nodes, origin) };
+    let Some(counts) = counts else { return document.insert(&parse_path(NODES_KEY)?, nodes, origin) };
     let count = counts.len();
     let total = match nodes.kind {
         ValueKind::Integer(Some(total)) if (count as i64..=MAX_NODES).contains(&total) => total,

@@ -58,6 +58,7 @@ fn goals_that_are_not_shown_are_not_met() {
             "100 % of the crashes",
         ),
         ("etcd-lease --nodes 3 --survive 60s --keep interval", "within the limits of --keep"),
+        ("patroni --survive 60s --keep retry_timeout", "Option: ttl=150 and retry_timeout=70 would"),
         ("swim --nodes 10 --detect max<1m --over topology.interval=1s", "no simulation shows a maximum"),
         ("kubernetes-node --nodes 20 --detect 30s --false-positives 1/week", "HTTP/2"),
         ("kubernetes-node --nodes 20 --detect 2s", "The fastest advisable setting that was found needs"),

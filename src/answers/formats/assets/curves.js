@@ -3,7 +3,7 @@
 /** A line gets its name only where the others are this many pixels away. */
 const MIN_ROOM_FOR_NAME = 12;
 /** Half the height of a label, in pixels. */
-const TRACE_STEP = 7;
+const PATH_STEP = 7;
 
 function drawCurves({x, y, curves, vertical_lines: lines}, width) {
   const shown = curves
@@ -125,10 +125,10 @@ function curveMarks(curve, style, shift) {
 /** Writes the name of each line beside it, as far from the other lines as possible. */
 function nameMarks(curves, styles, xScale, yScale) {
   if (curves.length < 2 || curves.some((curve) => curve.stepped)) return [];
-  const traces = curves.map((curve) => trace(curve.points.map(([a, b]) => [xScale.toPixel(a), yScale.toPixel(b)])));
+  const paths = curves.map((curve) => pixelsAlong(curve.points.map(([a, b]) => [xScale.toPixel(a), yScale.toPixel(b)])));
   const names = withoutCommonWord(curves.map((curve) => curve.name));
-  const labels = traces.flatMap((pixels, index) => {
-    const others = traces.filter((_, other) => other !== index).flat();
+  const labels = paths.flatMap((pixels, index) => {
+    const others = paths.filter((_, other) => other !== index).flat();
     const candidates = pixels.map(([px, py]) => ({
       px,
       py,
@@ -142,7 +142,7 @@ function nameMarks(curves, styles, xScale, yScale) {
     return d3.sort(candidates, (label) => -label.room).filter((label) => label.room >= MIN_ROOM_FOR_NAME);
   });
   const [[left, right], [bottom, top]] = [xScale.range, yScale.range];
-  const obstacles = traces.flat().map(([px, py]) => [px - 1, py - 1, px + 1, py + 1]);
+  const obstacles = paths.flat().map(([px, py]) => [px - 1, py - 1, px + 1, py + 1]);
   const placed = placeLabels(labels, {left, right, top, bottom}, obstacles, NEAR_OFFSETS);
   return placed.map((label) => labelMark(label, label.fill));
 }
@@ -156,10 +156,10 @@ function withoutCommonWord(names) {
 }
 
 /** Pixels along a line, close enough together that no label fits between them. */
-function trace(corners) {
+function pixelsAlong(corners) {
   const between = (from, to) =>
     d3
-      .range(0, 1, TRACE_STEP / Math.hypot(to[0] - from[0], to[1] - from[1]))
+      .range(0, 1, PATH_STEP / Math.hypot(to[0] - from[0], to[1] - from[1]))
       .map((share) => from.map((start, axis) => start + share * (to[axis] - start)));
   return [...d3.pairs(corners, between).flat(), ...corners.slice(-1)];
 }
