@@ -22,6 +22,7 @@ mod paused_nodes;
 pub(crate) mod periodic_timers;
 mod restarts;
 mod simultaneous;
+mod stalls;
 mod state;
 mod tcp_messages;
 
@@ -245,6 +246,8 @@ enum ScheduledEvent<M, T> {
     DeclareDeaths(DetectorId, NodeIndex),
     /// An action restarts a node.
     Restart(NodeId, RestartStep),
+    /// A node leaves if its application is still stalled.
+    StallLimit(NodeIndex),
 }
 
 /// A message on its way, with its sender and receiver.
@@ -419,6 +422,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 self.declare_deaths(detector_id, observer)
             }
             ScheduledEvent::Restart(node, step) => self.handle_restart_step(node, step),
+            ScheduledEvent::StallLimit(node_index) => self.stall_limit_reached(node_index),
         }
     }
 

@@ -65,7 +65,27 @@ impl FaultConfig {
         let targets = self.implementation().expected_events(cluster, period)
             / 2.0
             / timing.expected_occurrences(period);
-        Some(targets / period.seconds())
+        Some(if self.hits_all_at_once() { 1.0 } else { targets } / period.seconds())
+    }
+
+    /// Whether all nodes have it at the same times.
+    fn hits_all_at_once(&self) -> bool {
+        let target = match self {
+            FaultConfig::Crash(crash) => Some(&crash.schedule.nodes),
+            FaultConfig::Hang(hang) => Some(&hang.schedule.nodes),
+            FaultConfig::Pause(pause) => Some(&pause.schedule.nodes),
+            FaultConfig::Slow(slow) => Some(&slow.schedule.nodes),
+            FaultConfig::ClockDrift(drift) => Some(&drift.schedule.nodes),
+            FaultConfig::Partition(partition) => partition.isolate.as_ref(),
+            FaultConfig::Degrade(degrade) => degrade.nodes.as_ref(),
+            FaultConfig::Replay(_) => None,
+        };
+        target.is_some_and(Target::is_all_at_once)
+    }
+
+    /// Whether it is a fault of the network between machines.
+    pub(crate) fn is_between_hosts(&self) -> bool {
+        matches!(self, FaultConfig::Partition(_) | FaultConfig::Degrade(_))
     }
 
     /// Whether it replays an event of this kind.
@@ -112,6 +132,8 @@ pub(crate) struct FaultReadContext<'a> {
     pub regions: Option<&'a [(String, Range<u32>)]>,
     /// Whether the topology elects a leader.
     pub has_leader: bool,
+    /// Whether all nodes run on the same machine.
+    pub has_one_host: bool,
     /// The duration of the run.
     pub duration: Span,
     /// Loads the files that the scenario names.

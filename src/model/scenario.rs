@@ -115,6 +115,10 @@ crate::table! {
         #[serde(serialize_with = "regions::serialize_regions", skip_serializing_if = "Vec::is_empty")]
         pub regions: Vec<(String, Range<u32>)> = optional::<Regions>().at_least(1).such_as("{ eu = 100, us = 200 }")
             => regions.map_or(Vec::new(), |regions| regions.0),
+        /// Whether the nodes and their monitors run on the same machine. They then share its faults, and the network of
+        /// the conditions does not affect them.
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        pub one_host: bool = default(false),
     }
     one_of [nodes] or [regions];
 }
@@ -280,6 +284,7 @@ impl Scenario {
             cluster,
             regions,
             has_leader: properties.as_ref().is_none_or(|properties| properties.elects_leader),
+            has_one_host: members.as_ref().is_some_and(|members| members.one_host),
             duration: keys.as_ref().map_or(Span::LONGEST, |keys| keys.duration),
             loader,
         };
@@ -287,6 +292,8 @@ impl Scenario {
         let conditions = table.entry("conditions").and_then(|entry| {
             Conditions::read_name_or_table(&entry.value, &table.position("conditions"), &context)
         });
+        let conditions =
+            if context.has_one_host { conditions.map(Conditions::within_host) } else { conditions };
         let delivery = conditions.as_ref().map_or(DeliveryConfig::LOCAL_NETWORK, Conditions::delivery);
         let network = table.table_or_defaults("network", |table| {
             let kind = topology.as_ref().map(TopologyConfig::kind);

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use super::trials::{Trial, TrialEvent};
 use crate::engine::protocol::cluster::{NodeId, NodeRole};
-use crate::engine::protocol::{FaultEffect, FaultTarget};
+use crate::engine::protocol::{FaultEffect, FaultTarget, PauseScope};
 use crate::model::logs::ReplayKind;
 use crate::model::scenario::Scenario;
 
@@ -28,7 +28,7 @@ impl Exposure {
     pub(super) fn pauses_and_outages(scenario: &Scenario) -> Vec<Exposure> {
         let nodes: Vec<_> =
             (0..scenario.cluster().nodes()).map(|node| vec![FaultTarget::Node(NodeId(node))]).collect();
-        let effects = [FaultEffect::pause(), FaultEffect::outage()];
+        let effects = [FaultEffect::pause(PauseScope::Process), FaultEffect::outage()];
         effects.iter().flat_map(|effect| Exposure::by_role(effect, &nodes, scenario)).collect()
     }
 

@@ -26,6 +26,9 @@ impl HeartbeatGap {
         let interval = schedule.interval.seconds();
         let MinMax { min: low, max: high } = schedule.jitter.unwrap_or_default();
         let range = high - low;
+        if topology.has_irregular_probes {
+            return Err("the time between two probes depends on how they fail".to_owned());
+        }
         if schedule.schedule == IntervalMode::FixedRate {
             if range > 1.0 {
                 return Err("jitter may be so large that two heartbeats are sent at once".to_owned());

@@ -185,9 +185,7 @@ impl CrashExplanation<'_, '_> {
                 self.context.clock.format(down.from)
             );
         }
-        if self.context.subject_hangs(crash.at)
-            && scenario.topology_properties().application_message.is_none()
-        {
+        if self.context.subject_hangs(crash.at) && scenario.stall_noticed_after().is_none() {
             return format!(
                 "The heartbeats of {subject} continue while it hangs. Only a deep check finds it: the topology \"pull\" \
                  with answered_by = \"application\"."

@@ -71,6 +71,8 @@ pub(crate) trait Context<T: Topology + ?Sized> {
     fn reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time);
     /// Reports that `subject` did not answer in time, which is certain since `since`.
     fn reply_missed(&mut self, subject: NodeId, since: Time);
+    /// Reports that `subject` said at `sent` that it leaves. It is suspected at once, until a later heartbeat arrives.
+    fn subject_left(&mut self, subject: NodeId, sent: Time);
     /// Reports that the heartbeat that was just received, sent at `sent`, announced the next one after `period`.
     fn next_heartbeat_announced(&mut self, subject: NodeId, sent: Time, period: Span);
 

@@ -74,13 +74,17 @@ pub enum FaultEffect {
 }
 
 impl FaultEffect {
-    /// An ordinary pause of a whole process.
-    pub(crate) fn pause() -> FaultEffect {
-        FaultEffect::Pause(PauseEffect {
-            scope: PauseScope::Process,
-            receive_buffer: u32::MAX,
-            on_resume: None,
-        })
+    /// An ordinary pause.
+    pub(crate) const fn pause(scope: PauseScope) -> FaultEffect {
+        FaultEffect::Pause(PauseEffect { scope, receive_buffer: u32::MAX, on_resume: None })
+    }
+
+    /// Whether the application does no work, while the rest of the process runs.
+    pub(crate) fn stalls_application(&self) -> bool {
+        matches!(
+            self,
+            FaultEffect::Hang | FaultEffect::Pause(PauseEffect { scope: PauseScope::Application, .. })
+        )
     }
 
     /// A node is cut off from all others.

@@ -214,7 +214,9 @@ mod tests {
     fn sample(run: u64) -> FollowedMembers {
         let crash = (7, FaultEffect::Crash { refuses_connections: false }, 1);
         let outages = (4500..MEMBERS).map(|member| (member, FaultEffect::outage(), 30_000));
-        let pauses = (0..MEMBERS).map(|member| (member, FaultEffect::pause(), member % 4000));
+        let pauses = (0..MEMBERS).map(|member| {
+            (member, FaultEffect::pause(crate::engine::protocol::PauseScope::Process), member % 4000)
+        });
         let drifts = (0..MEMBERS).map(|member| (member, FaultEffect::ClockDrift { ppm: 1.0 }, 60_000));
         let mut faults = Vec::new();
         for (fault_id, (member, effect, millis)) in

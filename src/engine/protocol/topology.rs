@@ -90,6 +90,12 @@ pub(crate) trait Topology: Sync {
     ) {
     }
 
+    /// A handshake is complete: the connection that this node has opened to `to` can carry messages.
+    fn on_connected(&self, _node: &mut Self::Node, _context: &mut impl Context<Self>, _to: NodeId) {}
+
+    /// This node tells its observers that it leaves. Needs [`Properties::stall_limit`].
+    fn leave(&self, _node: &mut Self::Node, _context: &mut impl Context<Self>) {}
+
     /// The process continues after a pause. Its timers and messages follow.
     fn on_resumed(&self, _node: &mut Self::Node, _context: &mut impl Context<Self>, _pause: Span) {}
 
@@ -179,6 +185,8 @@ pub struct Properties {
     /// The kind of messages that need the application, and not only the heartbeat thread. If the application is
     /// paused, they wait.
     pub application_message: Option<usize>,
+    /// A member leaves if its application does no work for this long.
+    pub stall_limit: Option<Span>,
     /// The kind of messages that the host answers, even while the process is paused.
     pub host_message: Option<usize>,
     /// What a process does first after a pause.

@@ -2,7 +2,7 @@
 
 use super::state::SimulationState;
 use super::{EventLoop, PackedTime, ScheduledEvent};
-use crate::base::units::time::Span;
+use crate::base::units::time::{Span, Time};
 use crate::engine::monitoring::IndexPair;
 use crate::engine::network::tcp::{DisconnectPolicy, retransmission_timeout};
 use crate::engine::network::{Delivery, MessageKey, SendAttempt, Transport};
@@ -78,6 +78,16 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         }
     }
 
+    /// An observer suspects a subject whose connection has ended at `closed_at`.
+    pub(super) fn suspect_at_once(&mut self, pair: IndexPair, closed_at: Time) {
+        let now = self.now;
+        let (detectors, node_order, mut scheduler) = self.detectors_and_scheduler();
+        for detector in detectors {
+            let check = detector.connection_closed(node_order, pair, closed_at, now);
+            scheduler.check_deadline(detector.id, pair, check);
+        }
+    }
+
     fn retry_close(&mut self, close: ConnectionClose, rto: Span) {
         let retry_at = self.now.saturating_add(retransmission_timeout(rto, close.previous_attempts));
         self.note_in_flight(close.pair.subject, close.pair.observer, retry_at);
@@ -114,13 +124,9 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         {
             return;
         }
-        let (now, policy) = (state.now, state.setup.network.connections.on_disconnect);
+        let policy = state.setup.network.connections.on_disconnect;
         if policy == DisconnectPolicy::Suspect {
-            let (detectors, node_order, mut scheduler) = state.detectors_and_scheduler();
-            for detector in detectors {
-                let check = detector.connection_closed(node_order, pair, crashed_at, now);
-                scheduler.check_deadline(detector.id, pair, check);
-            }
+            state.suspect_at_once(pair, crashed_at);
         }
         let (node, mut context) =
             (&mut self.nodes[pair.observer.as_usize()], state.node_context(pair.observer));

@@ -75,7 +75,7 @@ impl FastPath<'_> {
     ) -> Self {
         let nodes = setup.cluster.nodes() as usize;
         FastPath {
-            fault_times: FaultTimes::new(setup.faults, node_order, properties.application_message.is_some()),
+            fault_times: FaultTimes::new(setup.faults, node_order, properties),
             in_flight: vec![InFlightUntil::default(); nodes],
             uncounted_rounds: vec![0; nodes],
             // `None` is less than any timeout.

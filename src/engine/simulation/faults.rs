@@ -82,8 +82,11 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             }
             (FaultEffect::Pause(_) | FaultEffect::Partition(_), _) | (_, None) => (),
         }
+        if let Some((node, node_index)) = node.zip(node_index).filter(|_| effect.stalls_application()) {
+            self.stall_started(node, node_index);
+        }
         // A node that fails while it is marked down gets no new verdict.
-        if let Some(policy) = &state.setup.restart {
+        if let Some(policy) = &self.state.setup.restart {
             self.schedule_restarts(policy);
         }
     }
@@ -177,6 +180,9 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         if scope == PauseScope::Process {
             let (pause, mut context) = (self.state.now - since, self.state.node_context(node_index));
             self.topology.on_resumed(&mut self.nodes[node_index.as_usize()], &mut context, pause);
+            self.leave_if_paused_too_long(node_index, pause);
+        } else if scope == PauseScope::Application {
+            self.stall_ended(node_index);
         }
         let run = |simulation: &mut Self, step: ResumeStep| {
             simulation

@@ -220,6 +220,10 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         }
     }
 
+    fn subject_left(&mut self, subject: NodeId, sent: Time) {
+        self.state.suspect_at_once(self.index_pair(subject), sent);
+    }
+
     fn suspect(&mut self, subject: NodeId, reason: SuspicionReason) {
         self.log_opinion(subject, Opinion::Suspected, Some(reason));
         let (indices, now) = (self.index_pair(subject), self.state.now);

@@ -45,6 +45,11 @@ impl<E> PausedNodes<E> {
         self.by_node.is_empty()
     }
 
+    /// When the pause of a node started, if it has one.
+    pub(super) fn since(&self, node_index: NodeIndex) -> Option<Time> {
+        self.by_node.get(&node_index).map(|paused_node| paused_node.since)
+    }
+
     /// A pause fault starts.
     pub(super) fn pause(&mut self, node_index: NodeIndex, fault_id: u64, pause: PauseEffect, now: Time) {
         let new_pause = || PausedNode {

@@ -297,8 +297,17 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
                 Some(TcpMessage { in_flight, .. }) => {
                     self.message_reached_host(channel, in_flight, self.state.now)
                 }
-                None => self.state.continue_handshake(id, direction),
+                None => self.handshake_arrived(id, direction),
             }
+        }
+    }
+
+    fn handshake_arrived(&mut self, id: ConnectionId, direction: Direction) {
+        let ([client, _], [_, to]) = self.state.ends_of(id, Direction::ToServer);
+        self.state.continue_handshake(id, direction);
+        if direction == Direction::ToClient && self.state.node_states[client.as_usize()].is_up() {
+            let mut context = self.state.node_context(client);
+            self.topology.on_connected(&mut self.nodes[client.as_usize()], &mut context, to);
         }
     }
 }

@@ -13,7 +13,7 @@ crate::table! {
     /// Links have more latency or loss, but messages still pass.
     pub struct Degrade(context: FaultReadContext<'_>) {
         /// The nodes whose links are affected, in both directions.
-        nodes: Option<Target> = optional().such_as("n3"),
+        pub(super) nodes: Option<Target> = optional().such_as("n3"),
         /// The affected links in one direction.
         links: Option<Links> = optional().such_as("{ from = \"n0..n4\", to = \"m0\" }"),
         /// The probability that a message is lost, in addition to the loss in `[network]`.

@@ -17,6 +17,13 @@ pub(crate) fn apply_monitor_lease(plan: &mut Vec<(Time, FaultEvent)>, lease: Mon
     };
     let ends: BTreeMap<u64, Time> = plan.iter().filter_map(end_of).collect();
     let mut takeovers = BTreeMap::new();
+    let mut silenced_at: BTreeMap<Time, u32> = BTreeMap::new();
+    for (start, event) in plan.iter() {
+        if matches!(event, FaultEvent::Begin { target, effect, .. } if silenced_node(*target, effect).is_some())
+        {
+            *silenced_at.entry(*start).or_default() += 1;
+        }
+    }
     for (start, event) in plan.iter_mut() {
         let FaultEvent::Begin { fault_id, target, effect } = event else { continue };
         let Some(node) =
@@ -27,15 +34,17 @@ pub(crate) fn apply_monitor_lease(plan: &mut Vec<(Time, FaultEvent)>, lease: Mon
         let expiry = |duration: Option<Span>| {
             Some(*start + duration?).filter(|expiry| ends.get(fault_id).is_none_or(|end| end > expiry))
         };
-        let takeover = expiry(lease.replaced_after);
+        let replaced = expiry(lease.replaced_after);
         let exits = matches!(effect, FaultEffect::Partition(_)) && expiry(lease.exits_after).is_some();
-        if takeover.is_none() && !exits {
+        if replaced.is_none() && !exits {
             continue;
         }
         if !matches!(effect, FaultEffect::Crash { .. }) {
             (*target, *effect) = (FaultTarget::Node(node), FaultEffect::Crash { refuses_connections: false });
         }
-        takeovers.extend(takeover.map(|time| (*fault_id, time)));
+        // A fault of a shared switch or host silences the successors, too.
+        let has_successor = silenced_at[start] < cluster.nodes();
+        takeovers.extend(replaced.filter(|_| has_successor).map(|time| (*fault_id, time)));
     }
     plan.retain(|event| end_of(event).is_none_or(|(fault_id, _)| !takeovers.contains_key(&fault_id)));
     plan.extend(takeovers.into_iter().map(|(fault_id, time)| (time, FaultEvent::End { fault_id })));

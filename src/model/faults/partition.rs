@@ -24,7 +24,7 @@ crate::table! {
         /// Two or more groups of nodes that cannot reach each other. Nodes in no group reach all others.
         groups: Option<Groups> = optional().such_as("[\"n0..n4\", [\"n5..n9\", \"m0\"]]"),
         /// Nodes that are cut off from all others. A set such as `"n0..n9"` is isolated as one group.
-        isolate: Option<Target> = optional().such_as("n0").misnamed("nodes"),
+        pub(super) isolate: Option<Target> = optional().such_as("n0").misnamed("nodes"),
         /// Which direction is blocked, as seen from the isolated nodes or from the first of two groups.
         direction: BlockedDirection = default(BlockedDirection::Both),
         #[serde(flatten)]

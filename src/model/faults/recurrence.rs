@@ -83,7 +83,8 @@ impl FaultConfig {
                     starts.push((time, target));
                 }
             }
-            let together = starts.chunk_by(|one, other| one.0 == other.0 && !timing.is_random());
+            let have_own_times = timing.is_random() && !self.hits_all_at_once();
+            let together = starts.chunk_by(|one, other| one.0 == other.0 && !have_own_times);
             by_run.push(together.map(|starts| starts.iter().map(|(_, target)| *target).collect()).collect());
         }
         // Each run chooses its own `random` nodes, and it can matter which: one of them may be the leader.

@@ -8,7 +8,7 @@ use crate::base::units::numbers::{percent, short_duration};
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId};
 use crate::engine::protocol::{
-    Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent, FaultTarget,
+    Degradation, DegradedLinks, Fault, FaultContext, FaultEffect, FaultEvent, FaultTarget, PauseScope,
 };
 use crate::engine::rng::RandomStreams;
 use crate::model::logs::ReplayKind;
@@ -86,7 +86,7 @@ impl ReplayEvent {
     pub(crate) fn effect_on(&self, node: NodeId, cluster: Cluster) -> (FaultTarget, FaultEffect) {
         match self.kind {
             ReplayKind::Outage => (FaultTarget::Node(node), FaultEffect::outage()),
-            ReplayKind::Pause => (FaultTarget::Node(node), FaultEffect::pause()),
+            ReplayKind::Pause => (FaultTarget::Node(node), FaultEffect::pause(PauseScope::Process)),
             ReplayKind::Loss => {
                 let (links, loss) = (DegradedLinks::ToAndFrom(Vec::new()), self.loss.unwrap_or_default());
                 let degradation = Degradation { links, loss, latency_factor: 1.0, added_latency: Span::ZERO };
@@ -118,6 +118,9 @@ impl Replay {
                 "a log belongs to a node, but the leader changes",
                 "write nodes = \"each\"",
             );
+        }
+        if self.nodes.is_all_at_once() {
+            table.report("nodes", "each node replays a log on its own", "write nodes = \"everybody\"");
         }
         let latest = self.events.iter().map(|event| event.at).chain(self.offset).max();
         if let Some(latest) = latest.filter(|latest| *latest > self.period) {

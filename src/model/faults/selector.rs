@@ -35,12 +35,14 @@ pub(super) enum Selection {
     Each,
     /// Every node of any role, each at its own time.
     EveryNode,
+    /// All nodes of any role at the same times and for the same length, because they share a switch or a host.
+    AllAtOnce,
     /// The node that leads at that time.
     Leader,
 }
 
 /// A regular expression for any selector, in a syntax that every editor supports.
-const ANY_PATTERN: &str = "^\\s*(all|each|everybody|monitors|coordinators|globals|leader|random:\\s*(\\+?0*[1-9][0-9]*|[^%]+%)|\
+const ANY_PATTERN: &str = "^\\s*(all|each|everybody|hosts|switch|monitors|coordinators|globals|leader|random:\\s*(\\+?0*[1-9][0-9]*|[^%]+%)|\
      region:.+|([nmg][0-9]+|c-.+-[0-9]+)(\\s*\\.\\.\\s*([nmg][0-9]+|c-.+-[0-9]+))?)\\s*$";
 /// A regular expression for selectors of a fixed set of nodes.
 const SET_PATTERN: &str = "^\\s*(all|monitors|coordinators|globals|\
@@ -85,8 +87,7 @@ impl FromValue<FaultReadContext<'_>> for NodeSet {
         let advice = SelectorAdvice { context, key: position.key(), what: "a set of nodes", in_list: false };
         let target = Target::read(value, position, advice)?;
         if target.set().is_none() {
-            let help =
-                "`random`, `each`, `everybody` and `leader` work only where a fault affects nodes one by one";
+            let help = "`random`, `each`, `everybody`, `hosts`, `switch` and `leader` only work for the nodes of a fault";
             let reason = "a set of nodes can hold only names, ranges and regions";
             return position.report_with_help(value, reason, help);
         }
@@ -138,9 +139,13 @@ impl Target {
     pub(super) fn includes_observer(&self, cluster: &Cluster) -> bool {
         match &self.selection {
             Selection::Together(ranges) => ranges.iter().any(|range| range.end > cluster.members),
-            Selection::EveryNode => cluster.non_members() > 0,
+            Selection::EveryNode | Selection::AllAtOnce => cluster.non_members() > 0,
             Selection::Random(_) | Selection::Each | Selection::Leader => false,
         }
+    }
+
+    pub(super) fn is_all_at_once(&self) -> bool {
+        self.selection == Selection::AllAtOnce
     }
 
     pub(super) fn is_leader(&self) -> bool {
@@ -182,7 +187,9 @@ impl Target {
                 draw_members(*count, occurrence, context).into_iter().map(FaultTarget::Node).collect()
             }
             Selection::Each => cluster.all_members().map(FaultTarget::Node).collect(),
-            Selection::EveryNode => (0..cluster.nodes()).map(NodeId).map(FaultTarget::Node).collect(),
+            Selection::EveryNode | Selection::AllAtOnce => {
+                (0..cluster.nodes()).map(NodeId).map(FaultTarget::Node).collect()
+            }
             Selection::Leader => vec![FaultTarget::Leader],
         }
     }
@@ -197,7 +204,7 @@ impl Target {
             Selection::Together(ranges) => ranges.iter().map(|range| range.end - range.start).sum(),
             Selection::Random(count) => *count,
             Selection::Each => cluster.members,
-            Selection::EveryNode => cluster.nodes(),
+            Selection::EveryNode | Selection::AllAtOnce => cluster.nodes(),
             Selection::Leader => 1,
         }
     }
@@ -244,7 +251,7 @@ fn parse_set(
 ) -> Option<(String, Vec<Range<u32>>)> {
     let (text, selection) = parse_selector(value, advice, position)?;
     let Selection::Together(ranges) = selection else {
-        let help = "write a separate [[faults]] table for `random`, `each`, `everybody` or `leader`";
+        let help = "write a separate [[faults]] table for `random`, `each`, `everybody`, `hosts`, `switch` or `leader`";
         return position.report_with_help(value, "a list can hold only names, ranges and regions", help);
     };
     Some((text, ranges))
@@ -271,7 +278,9 @@ fn parse_selector(
     let selection = match text.as_str() {
         "all" => Some(nodes(advice.context.cluster.range(NodeRole::Member))),
         "each" => Some(Selection::Each),
-        "everybody" => Some(Selection::EveryNode),
+        "hosts" if advice.context.has_one_host => Some(Selection::AllAtOnce),
+        "everybody" | "hosts" => Some(Selection::EveryNode),
+        "switch" => Some(Selection::AllAtOnce),
         "monitors" => observer_range(&text, NodeRole::Monitor, value, advice, position).map(nodes),
         "coordinators" => observer_range(&text, NodeRole::Coordinator, value, advice, position).map(nodes),
         "globals" => observer_range(&text, NodeRole::Global, value, advice, position).map(nodes),

@@ -162,6 +162,22 @@ fn everybody_adds_the_monitors_and_keeps_the_times_of_the_members() {
     }
 }
 
+#[test]
+fn nodes_that_share_a_switch_or_a_host_have_its_faults_at_the_same_times() {
+    let one_host = "cluster.one_host = true";
+    for (nodes, cluster, together) in [("switch", "", 12), ("hosts", one_host, 12), ("hosts", "", 1)] {
+        let fault = format!(
+            "kind = 'pause'\nnodes = '{nodes}'\nmtbf = '10m'\nfor = {{ kind = 'exponential', mean = '5s' }}"
+        );
+        let plan = plan(&scenario(&[REGIONS, cluster, MONITORED, TIMEOUT], &[&fault]), 0);
+        let sizes: Vec<usize> = plan.chunk_by(|one, other| one.0 == other.0).map(<[_]>::len).collect();
+        assert!(
+            sizes.len() > 2 && sizes.iter().all(|size| *size == together),
+            "{nodes} {cluster}: {sizes:?}"
+        );
+    }
+}
+
 /// All faults that can affect members, with all kinds of timing.
 const MIXED: [&str; 10] = [
     "kind = 'pause'\nnodes = 'each'\nmtbf = '10m'\nfor = { kind = 'exponential', mean = '3s' }",

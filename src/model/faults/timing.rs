@@ -113,6 +113,14 @@ impl FaultTiming {
 
     /// All occurrences, for each affected node.
     pub(crate) fn occurrences(&self, target: &Target, context: &FaultContext) -> Vec<FaultOccurrence> {
+        if target.is_all_at_once() {
+            let (shared, nodes) = (self.network_occurrences(context), target.affected_by(0, context));
+            let of_nodes = shared.iter().flat_map(|shared| nodes.iter().map(move |node| (*node, shared)));
+            let numbered = |(number, (target, shared)): (usize, (FaultTarget, &FaultOccurrence))| {
+                FaultOccurrence { fault_id: context.fault_id(number), target, ..*shared }
+            };
+            return of_nodes.enumerate().map(numbered).collect();
+        }
         let together = target.set().is_some();
         self.occurrences_at(together, |occurrence| target.affected_by(occurrence, context), context)
     }

@@ -70,6 +70,18 @@ impl Conditions {
         position.read(document.root(), context)
     }
 
+    /// What remains for messages that never leave their machine. A measured network stays, because the user has measured
+    /// the way of these messages.
+    pub(super) fn within_host(mut self) -> Conditions {
+        /// As in the conditions `quiet`.
+        const LOOPBACK_LATENCY: Span = Span::from_nanos(100_000);
+        self.faults.retain(|named| !named.fault.is_between_hosts());
+        if self.single_losses.is_none() {
+            (self.latency, self.loss) = (Some(LatencyDistribution::constant(LOOPBACK_LATENCY)), 0.0);
+        }
+        self
+    }
+
     /// The defaults of `[network]`.
     pub(super) fn delivery(&self) -> DeliveryConfig {
         let mut delivery = DeliveryConfig::LOCAL_NETWORK;

@@ -34,10 +34,18 @@ impl Scenario {
         self.network.connections().is_per_request && self.topology_properties().host_message.is_none()
     }
 
-    /// Whether a fault has no effect: it pauses only the application, and heartbeats do not depend on that.
+    /// Whether a fault has no effect: it only stalls the application, and too briefly for anybody to notice.
     pub(crate) fn has_no_effect(&self, fault: &FaultConfig) -> bool {
-        let keeps_heartbeats = matches!(fault, FaultConfig::Pause(pause) if pause.keeps_heartbeats());
-        keeps_heartbeats && self.topology_properties().application_message.is_none()
+        let FaultConfig::Pause(pause) = fault else { return false };
+        let lengths = pause.schedule().timing().duration();
+        let longest = lengths.map_or(f64::INFINITY, |lengths| lengths.quantile(1.0));
+        pause.keeps_heartbeats() && self.stall_noticed_after().is_none_or(|limit| longest < limit.seconds())
+    }
+
+    /// How long the application can stall before that affects heartbeats; `None` if it never does.
+    pub(crate) fn stall_noticed_after(&self) -> Option<Span> {
+        let properties = self.topology_properties();
+        properties.application_message.map(|_| Span::ZERO).or(properties.stall_limit)
     }
 
     /// Whether a fault disturbs living nodes once per run, however long the run is. False positives then have no rate.

@@ -99,7 +99,9 @@ impl Scenario {
         let schedule = topology.heartbeat_schedule;
         let gap = schedule.interval.seconds() * (1.0 + schedule.mean_jitter());
         match (topology.next_heartbeat_waits_for, topology.probe_timeout) {
-            _ if schedule.schedule == IntervalMode::FixedRate => (gap, gap),
+            (_, timeout) if schedule.schedule == IntervalMode::FixedRate => {
+                (gap, gap.max(timeout.unwrap_or_default().seconds()))
+            }
             (WaitsFor::Reply(timeout), None) => (gap, timeout.seconds()),
             (WaitsFor::Reply(timeout), Some(_)) => (gap, gap + timeout.seconds()),
             (WaitsFor::ReplyTimeout(timeout), _) => (gap + timeout.seconds(), gap + timeout.seconds()),

@@ -70,7 +70,13 @@ impl Scenario {
         let own_clients = self
             .clients
             .filter(|_| self.parameters.is_empty() && !matches!(self.topology, TopologyConfig::Leader(_)));
+        let waits_for_connection =
+            matches!(&self.topology, TopologyConfig::Pull(pull) if pull.connect_within.is_some());
         let cases = [
+            (
+                waits_for_connection && !self.has_handshakes(),
+                "`connect_within` replaces `probe_timeout`, because no probe waits for a reply on a connection of its own",
+            ),
             (
                 is_lease && self.verdict.policy.is_some_and(|policy| policy.requires_recovery()),
                 "`probation` and `successes` have no effect, because a node whose lease has expired is no longer watched",
@@ -145,7 +151,9 @@ impl Scenario {
     /// A warning about a fault.
     fn fault_warning(&self, fault: &FaultConfig) -> Option<String> {
         match fault {
-            FaultConfig::Pause(_) if self.has_no_effect(fault) && self.clients.is_none() => {
+            FaultConfig::Pause(pause)
+                if pause.keeps_heartbeats() && self.stall_noticed_after().is_none() && self.clients.is_none() =>
+            {
                 Some(
                     "a pause of the application has no effect here, because the rest of the process keeps sending \
                      heartbeats; to change that, use topology kind \"pull\" with answered_by = \"application\""

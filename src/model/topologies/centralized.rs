@@ -44,6 +44,8 @@ crate::table! {
         /// Whether a heartbeat after the timeout is refused, even before the next check. Only with `acknowledge`.
         #[serde(skip_serializing_if = "std::ops::Not::not")]
         expiry_is_final: bool = default(false),
+        /// A node leaves if its application does no work for this long. It returns when the application works again.
+        stall_limit: Option<Span> = optional().above(0),
     }
     check Centralized::check;
 }
@@ -292,6 +294,7 @@ impl Centralized {
                 );
                 self.announce_role(&mut monitor_state.no_heartbeat_since_takeover, context, change);
             }
+            (_, Message::Leave) => context.subject_left(from, sent),
             // From a monitor that members watch.
             (Some(RoleState::Member(_)), Message::Heartbeat(_)) => context.heartbeat_received(from, sent),
             (Some(RoleState::Member(member_state)), message) => {
@@ -367,6 +370,7 @@ impl Topology for Centralized {
         Properties {
             reacts_to_verdicts: self.monitors.need_votes() || self.monitors.have_standbys(),
             expiry_is_final: self.expiry_is_final,
+            stall_limit: self.stall_limit,
             // Otherwise members also receive messages from monitors.
             supports_channels: !self.acknowledge && !self.monitors.have_standbys(),
             ..self.monitors.properties(cluster, &self.heartbeat_schedule)
@@ -374,7 +378,8 @@ impl Topology for Centralized {
     }
 
     fn message_kinds(&self) -> &'static [&'static str] {
-        MESSAGE_KINDS
+        // The last kind is that of a leave.
+        &MESSAGE_KINDS[..MESSAGE_KINDS.len() - usize::from(self.stall_limit.is_none())]
     }
 
     #[inline]
@@ -427,6 +432,10 @@ impl Topology for Centralized {
             Message::Heartbeat(_) if !self.members_keep_state() => context.heartbeat_received(from, sent),
             message => self.on_other_message(state, context, (from, sent), message),
         }
+    }
+
+    fn leave(&self, _: &mut State, context: &mut impl Context<Self>) {
+        context.cluster().all_monitors().for_each(|monitor| send(context, monitor, Message::Leave));
     }
 
     fn on_verdict(

@@ -26,6 +26,8 @@ pub(crate) struct TopologyModel {
     pub has_single_observer: bool,
     /// How long an observer waits for a reply, if heartbeats are replies.
     pub probe_timeout: Option<Span>,
+    /// Whether the time between probes depends on how they fail.
+    pub has_irregular_probes: bool,
     /// The minimum and the maximum interval, if each heartbeat announces when the next one follows.
     pub announced_interval: Option<MinMax<Span>>,
     /// What the next heartbeat waits for with `schedule = "fixed-delay"`.
@@ -47,6 +49,7 @@ impl TopologyModel {
             cost,
             has_single_observer: false,
             probe_timeout: None,
+            has_irregular_probes: false,
             announced_interval: None,
             next_heartbeat_waits_for: WaitsFor::Unknown,
             traffic: None,

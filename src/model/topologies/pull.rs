@@ -6,6 +6,9 @@
 #[cfg(test)]
 mod tests;
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
 use serde::{Deserialize, Serialize};
 
 use super::shared::heartbeat_schedule::IntervalMode;
@@ -15,9 +18,9 @@ use super::{
     Cost, DueTime, EventTraffic, HeartbeatSchedule, Initiator, Predictable, TopologyModel,
     TopologyReadContext, TrafficPattern, WaitsFor,
 };
-use crate::base::config::{Keyword, TableReader, default, optional};
+use crate::base::config::{Keyword, default, optional};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::cluster::{Cluster, NodeId};
+use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::exchange::{ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning};
 use crate::engine::protocol::{Context, DisconnectPolicy, Opinion, Properties, Topology};
 
@@ -28,13 +31,15 @@ crate::table! {
         heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
         #[serde(flatten)]
         monitors: Monitors,
-        /// How long a monitor waits for a reply. Later ones are ignored.
+        /// How long a monitor waits for a reply. Later ones are ignored. The next probe waits for this one to end.
         probe_timeout: Span = optional::<Span>().above(0).or("`\"1s\"`, at most `interval`")
             => probe_timeout.unwrap_or(Span::SECOND.min(heartbeat_schedule.interval)),
+        /// How long a monitor waits for its connection. `probe_timeout` then starts when the connection is open. Only with
+        /// `connection = "per-request"`.
+        pub connect_within: Option<Span> = optional().above(0).or("part of `probe_timeout`"),
         /// Which part of a node replies. The host also replies for a paused process, and the application may hang.
         answered_by: ProbeDepth = default(ProbeDepth::Process),
     }
-    check Pull::check;
 }
 
 /// Who replies to a probe.
@@ -65,9 +70,24 @@ pub(crate) struct Prober {
     first_subject: u32,
     /// By subject.
     probes: Vec<Probes>,
+    /// The subjects whose next probe is due, and waits for the end of the last one.
+    waiting: BTreeSet<NodeId>,
+    /// When the last probe of a subject got its connection, if that has a timeout of its own.
+    connected_at: BTreeMap<NodeId, Time>,
 }
 
 impl Prober {
+    fn new(group: Option<MonitorGroupState>, subjects: Range<u32>, now: Time) -> Box<Prober> {
+        Box::new(Prober {
+            has_timers: group.is_none(),
+            group,
+            first_subject: subjects.start,
+            probes: vec![Probes::new(now); subjects.len()],
+            waiting: BTreeSet::new(),
+            connected_at: BTreeMap::new(),
+        })
+    }
+
     fn number_of(&self, subject: NodeId) -> usize {
         (subject.0 - self.first_subject) as usize
     }
@@ -91,6 +111,8 @@ pub(crate) enum Timer {
     Probe(NodeId, DueTime),
     /// The reply of this node to the probe that was sent at this time is late.
     ProbeTimeout(NodeId, Time),
+    /// The same, counted from the time at which its connection was open.
+    ReplyTimeout(NodeId, Time),
     /// The timer of `Monitors`.
     Monitor,
 }
@@ -104,24 +126,42 @@ impl MonitoredTopology for Pull {
 }
 
 impl Pull {
-    fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
-        let (probe_timeout, interval) = (self.probe_timeout, self.heartbeat_schedule.interval);
-        if probe_timeout > interval && self.heartbeat_schedule.schedule == IntervalMode::FixedRate {
-            let reason = format!(
-                "a probe_timeout of {probe_timeout} is longer than the interval of {interval}: the next probe would \
-                 start before the timeout"
-            );
-            let help = "make probe_timeout at most interval, or write schedule = \"fixed-delay\"";
-            table.report("probe_timeout", reason, help);
-        }
+    /// How long a probe of a machine that is down takes.
+    fn first_timeout(&self) -> Span {
+        self.connect_within.unwrap_or(self.probe_timeout)
+    }
+
+    /// Whether a probe can still be open when the next one is due.
+    fn probes_can_wait(&self) -> bool {
+        let longest = self.connect_within.unwrap_or_default() + self.probe_timeout;
+        self.heartbeat_schedule.schedule == IntervalMode::FixedRate
+            && longest > self.heartbeat_schedule.interval
     }
 
     fn send_probe(&self, prober: &mut Prober, context: &mut impl Context<Self>, member: NodeId) {
         let (now, number) = (context.now(), prober.number_of(member));
+        if self.probes_can_wait() && !prober.probes[number].are_closed() {
+            prober.waiting.insert(member);
+            return;
+        }
         prober.probes[number].open(now);
+        prober.connected_at.remove(&member);
         context.send(member, Message::ProbeRequest);
         // A reply exactly at the timeout is still in time.
-        context.wake_at((now + self.probe_timeout).just_after(), Timer::ProbeTimeout(member, now));
+        context.wake_at((now + self.first_timeout()).just_after(), Timer::ProbeTimeout(member, now));
+    }
+
+    /// A probe has failed, unless it has ended already.
+    fn fail_probe(
+        &self,
+        prober: &mut Prober,
+        context: &mut impl Context<Self>,
+        member: NodeId,
+        times: (Time, Time),
+    ) {
+        if self.close_probe(prober, context, member, times) {
+            context.reply_missed(member, times.1);
+        }
     }
 
     /// Ends the probe of `member` that was sent at `requested_at`, so that the next one can be scheduled. Returns
@@ -139,6 +179,9 @@ impl Pull {
             let schedule_owner = schedule_owner(context.me(), member);
             self.heartbeat_schedule
                 .on_completed_at(context, schedule_owner, end, |due_time| Timer::Probe(member, due_time));
+            if prober.waiting.remove(&member) {
+                self.send_probe(prober, context, member);
+            }
         }
         was_open
     }
@@ -153,12 +196,7 @@ impl Pull {
             self.heartbeat_schedule
                 .start_nth(context, me, others, |due_time| Timer::Probe(monitor, due_time));
         }
-        Some(Box::new(Prober {
-            group: None,
-            has_timers: true,
-            first_subject: cluster.members,
-            probes: vec![Probes::new(context.now()); cluster.monitors as usize],
-        }))
+        Some(Prober::new(None, cluster.range(NodeRole::Monitor), context.now()))
     }
 
     /// Starts the timers for probes when the monitor becomes active for the first time.
@@ -230,12 +268,7 @@ impl Topology for Pull {
             return if self.monitors.are_watched() { self.start_probing_monitors(context) } else { None };
         }
         let (group, change) = self.monitors.start(context);
-        let mut prober = Box::new(Prober {
-            group: Some(group),
-            has_timers: false,
-            first_subject: 0,
-            probes: vec![Probes::new(context.now()); context.cluster().members as usize],
-        });
+        let mut prober = Prober::new(Some(group), context.cluster().range(NodeRole::Member), context.now());
         if let Some(change) = change {
             self.start_probing_members(&mut prober, context, change);
         }
@@ -256,10 +289,18 @@ impl Topology for Pull {
                         .on_completed(context, schedule_owner, |due_time| Timer::Probe(member, due_time));
                 }
             }
-            Timer::ProbeTimeout(member, requested_at) => {
-                let end = requested_at + self.probe_timeout;
-                if self.close_probe(prober, context, member, (requested_at, end)) {
-                    context.reply_missed(member, end);
+            Timer::ProbeTimeout(member, requested_at) if !prober.connected_at.contains_key(&member) => {
+                self.fail_probe(prober, context, member, (requested_at, requested_at + self.first_timeout()));
+            }
+            Timer::ProbeTimeout(..) => (),
+            Timer::ReplyTimeout(member, requested_at) => {
+                if let Some(&connected_at) = prober.connected_at.get(&member) {
+                    self.fail_probe(
+                        prober,
+                        context,
+                        member,
+                        (requested_at, connected_at + self.probe_timeout),
+                    );
                 }
             }
             Timer::Monitor => {
@@ -320,9 +361,18 @@ impl Topology for Pull {
     ) {
         let (Message::ProbeRequest, Some(prober)) = (message, state) else { return };
         let now = context.now();
-        if self.close_probe(prober, context, to, (requested_at, now)) {
-            context.reply_missed(to, now);
-        }
+        self.fail_probe(prober, context, to, (requested_at, now));
+    }
+
+    fn on_connected(&self, state: &mut State, context: &mut impl Context<Self>, to: NodeId) {
+        let Some(prober) = state.as_mut().filter(|_| self.connect_within.is_some()) else { return };
+        // Monitors also connect to each other.
+        let Some(probes) = prober.probes.get(to.0.wrapping_sub(prober.first_subject) as usize) else {
+            return;
+        };
+        let (now, requested_at) = (context.now(), probes.last_sent());
+        prober.connected_at.insert(to, now);
+        context.wake_at((now + self.probe_timeout).just_after(), Timer::ReplyTimeout(to, requested_at));
     }
 
     fn on_connection_closed(
@@ -344,14 +394,18 @@ impl Topology for Pull {
         receivers: &mut Vec<NodeId>,
     ) -> Option<Exchange> {
         let (Timer::Probe(subject, due_time), Some(prober)) = (timer, view.state) else { return None };
-        // An open probe will time out. That changes nothing if the subject is down and considered dead.
-        if !prober.probes[prober.number_of(subject)].are_closed() && (view.state_of)(subject).is_some() {
+        // An open probe will time out. That changes nothing if the subject is down and considered dead, unless the next
+        // probe must wait for it.
+        let is_down = (view.state_of)(subject).is_none();
+        let is_open = !prober.probes[prober.number_of(subject)].are_closed();
+        if is_open && !is_down || is_down && (self.probes_can_wait() || self.connect_within.is_some()) {
             return None;
         }
         receivers.push(subject);
         let kind = Self::message_kind(&Message::ProbeReply(view.now));
+        let timeout = Some(self.probe_timeout.min(self.first_timeout()));
         Some(Exchange {
-            reply: Some(Reply { kind, meaning: ReplyMeaning::Reply, timeout: Some(self.probe_timeout) }),
+            reply: Some(Reply { kind, meaning: ReplyMeaning::Reply, timeout }),
             interval_start: self.heartbeat_schedule.interval_start(IntervalStart::Reply),
             ..self.heartbeat_schedule.exchange(schedule_owner(view.me, subject), due_time)
         })
@@ -367,17 +421,19 @@ impl Topology for Pull {
     fn timer_rank(timer: &Timer) -> u64 {
         match timer {
             Timer::Probe(subject, _) => 1 + u64::from(subject.0),
-            Timer::ProbeTimeout(..) | Timer::Monitor => 0,
+            Timer::ProbeTimeout(..) | Timer::ReplyTimeout(..) | Timer::Monitor => 0,
         }
     }
 }
 
 impl Predictable for Pull {
     fn model(&self, cluster: Cluster) -> TopologyModel {
+        let longer_timeout = self.probe_timeout.max(self.first_timeout());
         TopologyModel {
             has_single_observer: self.monitors.active_count() == 1 && !self.monitors.are_watched(),
-            probe_timeout: Some(self.probe_timeout),
-            next_heartbeat_waits_for: WaitsFor::Reply(self.probe_timeout),
+            probe_timeout: Some(longer_timeout),
+            has_irregular_probes: self.probes_can_wait() || self.connect_within.is_some(),
+            next_heartbeat_waits_for: WaitsFor::Reply(longer_timeout),
             traffic: Some(self.traffic_pattern(cluster)),
             detection: self.monitors.detection_model(true),
             ..TopologyModel::new(self.heartbeat_schedule, self.cost(cluster))

@@ -103,6 +103,10 @@ impl<T: Topology> Context<T> for Recorder<T::PayloadItem> {
         self.record(format!("no reply from {} since {since}", self.cluster.name(subject)));
     }
 
+    fn subject_left(&mut self, subject: NodeId, sent: Time) {
+        self.record(format!("{} left at {sent}", self.cluster.name(subject)));
+    }
+
     fn store_payload(&mut self, items: &[T::PayloadItem]) -> PayloadId {
         self.payload_id(items)
     }

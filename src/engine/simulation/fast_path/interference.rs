@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::base::units::time::Time;
 use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::protocol::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget, PauseScope};
+use crate::engine::protocol::{DegradedLinks, FaultEffect, FaultEvent, FaultTarget, PauseScope, Properties};
 
 /// The times at which faults start or end.
 pub(super) struct FaultTimes {
@@ -15,12 +15,13 @@ pub(super) struct FaultTimes {
 }
 
 impl FaultTimes {
-    /// Pauses of the application are left out unless a message `needs_application`.
+    /// Pauses of the application are left out unless a message needs it, or they last until a node leaves.
     pub(super) fn new(
         faults: &[(Time, FaultEvent)],
         node_order: &NodeOrder,
-        needs_application: bool,
+        properties: &Properties,
     ) -> FaultTimes {
+        let needs_application = properties.application_message.is_some();
         let mut times = FaultTimes { of_nodes: Vec::new(), of_cluster: Vec::new() };
         let mut active = BTreeMap::new();
         for (time, event) in faults {
@@ -30,6 +31,14 @@ impl FaultTimes {
                 }
                 FaultEvent::End { fault_id } => active.remove(fault_id),
             };
+            if let (FaultEvent::Begin { target: FaultTarget::Node(node), effect, .. }, Some(limit)) =
+                (event, properties.stall_limit)
+                && effect.stalls_application()
+            {
+                // A heartbeat at that very time comes first, and must not begin a stretch either.
+                let leaves = [*time + limit, (*time + limit).just_after()];
+                times.of_nodes.extend(leaves.map(|time| (node_order.index_of(*node), time)));
+            }
             match fault {
                 Some((_, FaultEffect::Pause(pause)))
                     if pause.scope == PauseScope::Application && !needs_application => {}

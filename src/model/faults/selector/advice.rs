@@ -55,6 +55,8 @@ impl SelectorAdvice<'_> {
             (true, "all".to_owned()),
             (allows_random, "each".to_owned()),
             (allows_random && cluster.non_members() > 0, "everybody".to_owned()),
+            (allows_random, "hosts".to_owned()),
+            (allows_random, "switch".to_owned()),
             (cluster.monitors > 0, "monitors".to_owned()),
             (cluster.coordinators > 0, "coordinators".to_owned()),
             (cluster.globals > 0, "globals".to_owned()),

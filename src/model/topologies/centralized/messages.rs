@@ -12,6 +12,8 @@ pub(super) enum Message {
     Heartbeat(u32),
     /// The monitor has received the heartbeat with this number.
     Reply(u32),
+    /// The sender gives up its membership.
+    Leave,
     /// About votes and roles of monitors.
     Monitor(MonitorMessage),
 }
@@ -21,7 +23,7 @@ pub(super) enum Message {
 pub(crate) struct PackedMessage(u32);
 
 /// The names of the kinds of messages. Packed messages contain the index.
-pub(super) const MESSAGE_KINDS: &[&str] = &["heartbeat", "reply", "vote", "role", "role_request"];
+pub(super) const MESSAGE_KINDS: &[&str] = &["heartbeat", "reply", "vote", "role", "role_request", "leave"];
 
 /// The upper three bits are the kind. The rest is the content: a number, or a node and one more bit.
 const CONTENT_BITS: u32 = 29;
@@ -39,6 +41,7 @@ impl PackedMessage {
             }
             Message::Monitor(MonitorMessage::ActiveMonitor(active_node)) => (3, active_node.0),
             Message::Monitor(MonitorMessage::RoleRequest) => (4, 0),
+            Message::Leave => (5, 0),
         };
         PackedMessage(kind << CONTENT_BITS | content)
     }
@@ -54,7 +57,8 @@ impl PackedMessage {
                 Message::Monitor(MonitorMessage::Vote(Vote { subject, dead }))
             }
             3 => Message::Monitor(MonitorMessage::ActiveMonitor(NodeId(content))),
-            _ => Message::Monitor(MonitorMessage::RoleRequest),
+            4 => Message::Monitor(MonitorMessage::RoleRequest),
+            _ => Message::Leave,
         }
     }
 
@@ -86,6 +90,7 @@ mod tests {
             (2, Message::Monitor(MonitorMessage::Vote(Vote { subject: NodeId(0), dead: false }))),
             (3, Message::Monitor(MonitorMessage::ActiveMonitor(LAST))),
             (4, Message::Monitor(MonitorMessage::RoleRequest)),
+            (5, Message::Leave),
         ] {
             assert_eq!(
                 (PackedMessage::pack(message).unpack(), PackedMessage::pack(message).kind()),

@@ -19,6 +19,7 @@ fn config() -> Centralized {
         ack_timeout: None,
         announce: false,
         expiry_is_final: false,
+        stall_limit: None,
     }
 }
 

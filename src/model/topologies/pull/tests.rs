@@ -7,7 +7,13 @@ const N1: NodeId = NodeId(1);
 
 fn config() -> Pull {
     let (heartbeat_schedule, monitors) = (HeartbeatSchedule::aligned(Span::from_secs(5)), Monitors::one());
-    Pull { heartbeat_schedule, monitors, probe_timeout: Span::from_secs(1), answered_by: ProbeDepth::Process }
+    Pull {
+        heartbeat_schedule,
+        monitors,
+        probe_timeout: Span::from_secs(1),
+        connect_within: None,
+        answered_by: ProbeDepth::Process,
+    }
 }
 
 fn time(millis: u64) -> Time {

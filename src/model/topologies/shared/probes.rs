@@ -31,6 +31,11 @@ impl Probes {
         was_open
     }
 
+    /// When the last probe was sent.
+    pub(in crate::model::topologies) fn last_sent(&self) -> Time {
+        Time::from_nanos(self.sent_before.nanos().saturating_sub(1))
+    }
+
     pub(in crate::model::topologies) fn are_closed(&self) -> bool {
         self.open_from >= self.sent_before
     }

@@ -219,6 +219,7 @@ impl Context<Leader> for TestContext<'_> {
         self.simulation.streams.of(purpose).at(u64::MAX, 0)
     }
     fn reply_missed(&mut self, _: NodeId, _: Time) {}
+    fn subject_left(&mut self, _: NodeId, _: Time) {}
     fn suspect(&mut self, _: NodeId, _: SuspicionReason) {}
     fn consider_dead(&mut self, _: NodeId, _: SuspicionReason) {}
     fn trust(&mut self, _: NodeId) {}

@@ -1,0 +1,61 @@
+//! A node leaves if its application does no work for too long, as a Kafka consumer that does not poll.
+//!
+//! Only the thread that sends heartbeats notices that. It tells the observers, and is silent until the application works
+//! again. That silence is a block of input and output, so a topology needs no state for it.
+
+use super::{EventLoop, ScheduledEvent};
+use crate::base::units::time::Span;
+use crate::engine::node_order::NodeIndex;
+use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{Detector, FaultEffect, FaultTarget, PauseScope, Topology};
+
+const SILENCE: &FaultEffect = &FaultEffect::pause(PauseScope::Io);
+
+/// Planned faults have far lower numbers, and those of actions far higher ones.
+fn fault_id_of_silence(node: NodeId) -> u64 {
+    u64::MAX / 2 + u64::from(node.0)
+}
+
+impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
+    /// The application of a node stops to work.
+    pub(super) fn stall_started(&mut self, node: NodeId, node_index: NodeIndex) {
+        let state = &mut self.state;
+        if let Some(limit) = state.properties.stall_limit.filter(|_| state.setup.cluster.is_member(node)) {
+            state.schedule(state.now + limit, ScheduledEvent::StallLimit(node_index));
+        }
+    }
+
+    /// The node leaves, unless its application has worked in the meantime.
+    #[cold]
+    pub(super) fn stall_limit_reached(&mut self, node_index: NodeIndex) {
+        let state = &mut self.state;
+        let stalled = state.faults.paused_applications.since(node_index).map(|since| state.now - since);
+        if stalled < state.properties.stall_limit
+            || state.delay_io(node_index, ScheduledEvent::StallLimit(node_index))
+        {
+            return;
+        }
+        self.leave(node_index);
+        let node = self.state.node_order.node_at(node_index);
+        self.start_fault(fault_id_of_silence(node), FaultTarget::Node(node), SILENCE);
+    }
+
+    /// The application works again.
+    pub(super) fn stall_ended(&mut self, node_index: NodeIndex) {
+        self.end_fault(fault_id_of_silence(self.state.node_order.node_at(node_index)));
+    }
+
+    /// A whole process continues. Its application has done no work either.
+    pub(super) fn leave_if_paused_too_long(&mut self, node_index: NodeIndex, pause: Span) {
+        let state = &self.state;
+        let is_member = state.setup.cluster.is_member(state.node_order.node_at(node_index));
+        if is_member && state.properties.stall_limit.is_some_and(|limit| pause >= limit) {
+            self.leave(node_index);
+        }
+    }
+
+    fn leave(&mut self, node_index: NodeIndex) {
+        self.state.action_delayed(node_index);
+        self.topology.leave(&mut self.nodes[node_index.as_usize()], &mut self.state.node_context(node_index));
+    }
+}
