@@ -90,6 +90,7 @@ fn answer(tuning: &Tuning) -> String {
         sentences
             .extend(chosen.setting.known_problems().iter().map(|warning| format!("Warning: {warning}.")));
     }
+    sentences.extend(scenario.notes_on_ignored_settings().map(|note| note + "."));
     if tuning.advice != Advice::Keep
         && goals.count() > 0
         && !scenario.evidence.is_empty()

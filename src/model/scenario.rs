@@ -40,6 +40,7 @@ pub(crate) use cluster_size::{NODES_KEY, set_cluster_size};
 pub(crate) use conditions::{Conditions, use_conditions_file};
 pub(crate) use expectations::Expectation;
 pub(crate) use network::{DeliveryConfig, NetworkConfig};
+use parameters::NotSimulated;
 pub(crate) use parameters::{Parameter, ParameterRole, Rule, resolve as resolve_parameters};
 use regions::Regions;
 pub(crate) use schema::{conditions_schema, scenario_schema};
@@ -101,6 +102,9 @@ pub struct Scenario {
     /// The `[[rules]]` tables.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) rules: Vec<Rule>,
+    /// The `[[not_simulated]]` tables.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) not_simulated: Vec<NotSimulated>,
     /// The files that the scenario names, with their content.
     #[serde(skip)]
     pub(crate) files: Vec<InputFile>,
@@ -168,13 +172,14 @@ impl Scenario {
             report_unexpected_sweep(document, &diagnostics);
             return Err(document.error(diagnostics));
         }
-        let document = &*parameters::resolve(document)?;
+        let (original, document) = (document, &*parameters::resolve(document)?);
         let loader = loader.into();
         let scenario = read_document(document, "the scenario", &diagnostics, |table| {
             Scenario::read_from(table, document, &loader)
         });
         match scenario {
-            Some(scenario) if diagnostics.count() == 0 => {
+            Some(mut scenario) if diagnostics.count() == 0 => {
+                scenario.not_simulated.iter_mut().for_each(|settings| settings.note_given(original));
                 Ok(Scenario { files: loader.into_loaded(), ..scenario })
             }
             _ => Err(document.error(diagnostics)),
@@ -239,6 +244,12 @@ impl Scenario {
                 none.clone(),
             )
             .with("rules", "Limits for these settings.", list(<Rule as Table>::declaration), none.clone())
+            .with(
+                "not_simulated",
+                "Its settings without effect.",
+                list(<NotSimulated as Table>::declaration),
+                none.clone(),
+            )
             .with("sweep", "Values to try.", ValueType::Settings, none)
     }
 
@@ -305,6 +316,7 @@ impl Scenario {
         );
         let expectations = table.tables("expect", |table| Expectation::read(table, &()));
         let (parameters, rules) = parameters::read_tables(table, document);
+        let not_simulated = NotSimulated::read_all(table);
         // `[sweep]` is removed before a scenario is read. It is requested here for suggestions.
         table.entry("sweep");
         let ScenarioKeys { name, about, notice, r#try, evidence, seed, duration, warmup, replications } =
@@ -331,6 +343,7 @@ impl Scenario {
             expectations,
             parameters,
             rules,
+            not_simulated,
             files: Vec::new(),
         })
     }

@@ -54,6 +54,8 @@ const PLATFORMS: &[Row] = &[
     ("kubernetes-eviction", &["detector.timeout=40s"], 100, Cluster, Mean(342.0)),
     ("kubernetes-liveness", &[], 40, Cluster, Bounds(21.0, 26.0, 31.0)),
     ("kubernetes-liveness", &["topology.probe_timeout=5s"], 40, Cluster, Bounds(25.0, 30.0, 35.0)),
+    // Each probe waits for the last one, so three take 15 s.
+    ("kubernetes-liveness", &["timeoutSeconds=5", "periodSeconds=3"], 40, Cluster, Bounds(15.0, 16.5, 18.0)),
     ("kubernetes-readiness", &[], 40, Cluster, Bounds(20.0, 25.0, 30.0)),
     (
         "kubernetes-readiness",
@@ -110,6 +112,13 @@ const COORDINATION: &[Row] = &[
     ("kafka-broker-zk", &["detector.check.bucket=3s"], 40, Cluster, Bounds(12.0, 16.5, 21.0)),
     ("kafka-broker-zk", &["zookeeper.session.timeout.ms=6000"], 40, Cluster, Bounds(4.0, 6.0, 8.0)),
     ("kafka-consumer", &[], 20, Cluster, Bounds(42.0, 43.5, 45.0)),
+    (
+        "kafka-consumer",
+        &["faults=[{kind='hang',nodes='each',at='2m'}]"],
+        2,
+        Cluster,
+        Bounds(300.0, 300.0, 300.0),
+    ),
     ("kafka-consumer", &["topology.interval=5s"], 20, Cluster, Bounds(40.0, 42.5, 45.0)),
     ("kafka-consumer", &["session.timeout.ms=10000"], 20, Cluster, Bounds(7.0, 8.5, 10.0)),
 ];
@@ -134,6 +143,21 @@ const NETWORKS: &[Row] = &[
     ("haproxy", &[], 40, Cluster, Bounds(4.0, 5.0, 6.0)),
     ("haproxy", &["faults.0.connections=time-out"], 40, Cluster, Bounds(10.0, 11.0, 12.0)),
     ("haproxy-http", &[], 40, Cluster, Bounds(4.0, 5.0, 6.0)),
+    // A connection fails after inter, and a reply after the timeout of the check.
+    (
+        "haproxy-http",
+        &["timeout check=5s", "faults.0.connections=time-out"],
+        40,
+        Cluster,
+        Bounds(10.0, 11.0, 12.0),
+    ),
+    (
+        "haproxy-http",
+        &["timeout check=5s", "faults=[{kind='hang',nodes='each',at={between=['1m','8m']}}]"],
+        20,
+        Cluster,
+        Bounds(19.0, 20.0, 21.0),
+    ),
     ("consul-check", &[], 40, Cluster, Bounds(10.0, 15.0, 20.0)),
     ("consul-check", &["faults.0.connections=refused"], 80, Cluster, Bounds(0.0, 5.0, 10.0)),
     ("bfd", &[], 80, Cluster, Bounds(0.6, 0.77, 0.9)),

@@ -179,6 +179,9 @@ impl Settings {
         let words: Vec<&str> = range.map_or(values.split(',').collect(), |(low, high)| vec![low, high]);
         let is_interval = [&*self.intervals.key, INTERVAL].contains(&key);
         let axis = if is_interval { &mut self.intervals } else { &mut self.timeouts };
+        if self.kept.iter().any(|kept| kept == key) {
+            return Err(error("--keep says that it must not change"));
+        }
         if axis.is_chosen {
             return Err(error(&format!(
                 "{} is varied already, and a search has one interval and one timeout",
@@ -276,11 +279,6 @@ impl Settings {
                     || longest_first.next().is_some_and(|longest| longest.covers_enough_heartbeats())
             }
         };
-        let varied: Vec<&str> = [&self.intervals, axis]
-            .into_iter()
-            .filter(|axis| !axis.values.is_empty())
-            .map(|axis| &*axis.key)
-            .collect();
         timeouts.filter_map(move |timeout| {
             let mut setting = self.setting(interval, timeout).ok()?;
             let scenario = &setting.scenario;
@@ -288,10 +286,12 @@ impl Settings {
                 && axis.has_effect(timeout, scenario)
                 && self.leaves_time_to_reply(scenario)
                 && self.has_kept_values(scenario);
+            // A warning about values that stay is no reason against changing others.
+            let keys = setting.assignments.iter().filter_map(|set| Some(set.split_once('=')?.0));
+            let has_trap = scenario.has_trap_about(&Vec::from_iter(keys));
             setting.lacks_heartbeats = allows_enough_heartbeats && !setting.covers_enough_heartbeats();
-            setting.is_advisable = !setting.lacks_heartbeats
-                && !scenario.has_trap_about(&varied)
-                && timing_problems(scenario).is_empty();
+            setting.is_advisable =
+                !setting.lacks_heartbeats && !has_trap && timing_problems(scenario).is_empty();
             is_usable.then_some(setting)
         })
     }

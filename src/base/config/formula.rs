@@ -14,7 +14,7 @@ use super::{FromValue, Value, ValueKind, ValuePosition, ValueType};
 pub(crate) use value::FormulaValue;
 
 /// Each has two arguments of the same type. Rounding is to a multiple of the second one.
-const FUNCTIONS: [&str; 3] = ["min", "round_down", "round_up"];
+const FUNCTIONS: [&str; 4] = ["min", "max", "round_down", "round_up"];
 
 /// A condition or a calculation.
 #[derive(Clone)]

@@ -3,6 +3,7 @@
 //! The keys of the scenario decide what is simulated. The value of a parameter is calculated from them. Setting a
 //! parameter sets the keys that depend on it.
 
+mod not_simulated;
 #[cfg(test)]
 mod tests;
 
@@ -20,19 +21,23 @@ use crate::base::config::{
 use crate::base::error::{Diagnostics, Error, SourceLocation, printable};
 use crate::base::units::numbers::precise_number;
 use crate::base::units::time::Span;
+pub(crate) use not_simulated::NotSimulated;
+
+/// A duration with a unit can have three decimals.
+const FINEST_STEP: f64 = 0.001;
 
 crate::table! {
     /// A setting of a real system.
     pub(crate) struct Parameter {
-        /// Its name in the documentation of the system.
+        /// Its name in the documentation of the system. Formulas write `_` for a space.
         pub name: String = required::<Description>("session.timeout.ms") => name.0,
         /// Whether `hbsim tune` varies it as the interval or as the timeout.
         pub role: Option<ParameterRole> = optional(),
         /// What the number 1 means, if it is a duration.
         pub unit: Option<Span> = optional().above(0),
-        /// Its default in the system.
+        /// Its default in the system. With 0, it is off while the scenario lacks its keys.
         pub default: f64 = required("45000"),
-        /// Its values are multiples of this.
+        /// `hbsim tune` tries multiples of this. Only these are valid, unless its `line` has a unit.
         pub step: f64 = config::default(1.0).above(0),
         /// Its lowest value.
         pub min: Option<f64> = optional().or("`step`"),
@@ -77,6 +82,14 @@ crate::table! {
         key: String = required("detector.check.every"),
         /// A formula of parameters.
         to: Formula = required("session.timeout.ms / 8"),
+        /// A condition for parameters.
+        when: Option<Formula> = optional().or("always"),
+    }
+}
+
+impl DependentKey {
+    fn formulas(&self) -> impl Iterator<Item = &Formula> {
+        [&self.to].into_iter().chain(&self.when)
     }
 }
 
@@ -106,33 +119,44 @@ crate::table! {
 }
 
 /// The values of parameters, by name.
-struct Values<'a>(BTreeMap<&'a str, FormulaValue>);
+struct Values(BTreeMap<String, FormulaValue>);
 
-impl<'a> Values<'a> {
-    fn of(parameters: &'a [Parameter]) -> Values<'a> {
-        let named =
-            |parameter: &'a Parameter| Some((parameter.name.as_str(), parameter.with_unit(parameter.value?)));
+impl Values {
+    fn of(parameters: &[Parameter]) -> Values {
+        let named = |parameter: &Parameter| Some(parameter.in_formulas(parameter.value?));
         Values(parameters.iter().filter_map(named).collect())
     }
-}
 
-impl PathLookup for Values<'_> {
-    fn lookup(&self, steps: &[String]) -> Option<FormulaValue> {
-        self.0.get(steps.join(".").as_str()).cloned()
+    fn meet(&self, condition: Option<&Formula>) -> bool {
+        condition.is_none_or(|condition| condition.matches(self) == Ok(Some(true)))
     }
 }
 
-impl Rule {
-    fn applies_to(&self, values: &Values<'_>) -> bool {
-        self.when.matches(values) == Ok(Some(true))
+impl PathLookup for Values {
+    fn lookup(&self, steps: &[String]) -> Option<FormulaValue> {
+        self.0.get(&steps.join(".")).cloned()
     }
 }
 
 impl Parameter {
     /// A value as the system writes it: `20s`, `20000`.
     pub(crate) fn format(&self, value: f64) -> String {
+        precise_number(value) + self.written_unit()
+    }
+
+    /// The unit after the number in its line, if there is one.
+    fn written_unit(&self) -> &str {
         let rest = self.line.0.split_once("{}").map_or("", |(_, rest)| rest);
-        precise_number(value) + rest.split(|c: char| !c.is_alphabetic()).next().unwrap_or_default()
+        rest.split(|c: char| !c.is_alphabetic()).next().unwrap_or_default()
+    }
+
+    fn name_in_formulas(&self) -> String {
+        self.name.replace(' ', "_")
+    }
+
+    /// Its name and one of its values, as formulas have them.
+    fn in_formulas(&self, number: f64) -> (String, FormulaValue) {
+        (self.name_in_formulas(), self.with_unit(number))
     }
 
     /// Whether it is nothing but another name for this key.
@@ -141,10 +165,10 @@ impl Parameter {
     }
 
     /// Its own line and those that it needs, each after its place.
-    fn lines(&self, values: &Values<'_>) -> Vec<[&str; 2]> {
+    fn lines(&self, values: &Values) -> Vec<[&str; 2]> {
         let mut lines = vec![[self.place.0.as_str(), &self.line.0]];
         for NeededLine { line, place, when } in &self.needs {
-            if when.as_ref().is_none_or(|when| when.matches(values) == Ok(Some(true))) {
+            if values.meet(when.as_ref()) {
                 lines.push([&place.as_ref().unwrap_or(&self.place).0, &line.0]);
             }
         }
@@ -172,7 +196,10 @@ impl Parameter {
     }
 
     fn value_in(&self, document: &Document) -> Option<f64> {
-        self.without_unit(&self.equals.evaluate(document.root()).ok()??)
+        match self.equals.evaluate(document.root()).ok()? {
+            Some(value) => self.without_unit(&value),
+            None => (self.default == 0.0).then_some(0.0),
+        }
     }
 
     /// The number that the user wrote, or what is wrong with it.
@@ -181,7 +208,9 @@ impl Parameter {
             .lookup(&[])
             .and_then(|value| self.without_unit(&value))
             .filter(|number| number.is_finite());
-        let (min, max) = (self.min.unwrap_or(self.step), self.max.unwrap_or(f64::INFINITY));
+        // A system that reads units also reads `500ms` and `1.5s`.
+        let step = if self.written_unit().is_empty() { self.step } else { self.step.min(FINEST_STEP) };
+        let (min, max) = (self.min.unwrap_or(step), self.max.unwrap_or(f64::INFINITY));
         let expected = match number {
             _ if self.value.is_none() => {
                 return Err(format!("`{}` has no effect: the scenario lacks its keys", self.name));
@@ -190,8 +219,8 @@ impl Parameter {
             None => "a number".to_owned(),
             Some(number) if number < min => format!("at least {}", self.format(min)),
             Some(number) if number > max => format!("at most {}", self.format(max)),
-            Some(number) if (number / self.step - libm::round(number / self.step)).abs() > 1e-6 => {
-                format!("a multiple of {}", self.format(self.step))
+            Some(number) if (number / step - libm::round(number / step)).abs() > 1e-6 => {
+                format!("a multiple of {}", self.format(step))
             }
             Some(number) => return Ok(number),
         };
@@ -212,9 +241,8 @@ pub(super) fn read_tables(table: &mut TableReader<'_>, document: &Document) -> (
 
 /// Reports formulas that cannot be calculated with the defaults.
 fn check_formulas(parameters: &[Parameter], rules: &[Rule], diagnostics: &Diagnostics) {
-    let defaults =
-        Values(parameters.iter().map(|one| (one.name.as_str(), one.with_unit(one.default))).collect());
-    let of_keys = parameters.iter().flat_map(|parameter| &parameter.sets).map(|dependent| &dependent.to);
+    let defaults = Values(parameters.iter().map(|one| one.in_formulas(one.default)).collect());
+    let of_keys = parameters.iter().flat_map(|parameter| &parameter.sets).flat_map(DependentKey::formulas);
     let of_lines = parameters.iter().flat_map(|parameter| &parameter.needs).flat_map(|needed| &needed.when);
     let followed = parameters.iter().flat_map(|parameter| &parameter.follows);
     for formula in of_keys.chain(followed).chain(of_lines).chain(rules.iter().map(|rule| &rule.when)) {
@@ -243,9 +271,9 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
     // Errors in these tables are reported when the whole scenario is read.
     let tables = read_document(original, "", &Diagnostics::default(), |table| {
         table.ignore_unknown_keys();
-        Some(read_tables(table, original))
+        Some((read_tables(table, original), NotSimulated::read_all(table)))
     });
-    let (mut parameters, rules) = tables.unwrap_or_default();
+    let ((mut parameters, rules), not_simulated) = tables.unwrap_or_default();
     let (mut document, diagnostics) = (original.clone(), Diagnostics::default());
     let mut origins: BTreeMap<String, SourceLocation> = BTreeMap::new();
     for parameter in &mut parameters {
@@ -253,7 +281,7 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
         match parameter.accept(&entry.value) {
             Ok(number) => {
                 parameter.value = Some(number);
-                origins.insert(parameter.name.clone(), entry.value.origin);
+                origins.insert(parameter.name_in_formulas(), entry.value.origin);
             }
             Err(reason) => {
                 let help = format!("its default is {}", parameter.format(parameter.default));
@@ -261,6 +289,7 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
             }
         }
     }
+    not_simulated.iter().flat_map(NotSimulated::names).for_each(|name| drop(document.remove(name)));
     report_misspelt(&document, &parameters, &diagnostics);
     let values = Values::of(&parameters);
     let origin_in =
@@ -275,11 +304,13 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
             .unwrap_or_else(|reason| diagnostics.add(origin, format!("{}: {reason}", printable(key)), None));
     };
     for parameter in &parameters {
-        if let Some((key, origin)) = parameter.equals.as_path().zip(origins.get(&parameter.name)) {
-            set(&key, values.0[parameter.name.as_str()].clone(), origin);
+        let name = parameter.name_in_formulas();
+        if let Some((key, origin)) = parameter.equals.as_path().zip(origins.get(&name)) {
+            set(&key, values.0[&name].clone(), origin);
         }
-        for DependentKey { key, to } in &parameter.sets {
-            match (origin_in(to), to.evaluate(&values)) {
+        for dependent in parameter.sets.iter().filter(|dependent| values.meet(dependent.when.as_ref())) {
+            let DependentKey { key, to, .. } = dependent;
+            match (dependent.formulas().find_map(origin_in), to.evaluate(&values)) {
                 (None, _) => {}
                 (Some(origin), Ok(Some(value))) => set(key, value, origin),
                 (Some(origin), _) => {
@@ -289,11 +320,13 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
         }
     }
     // A parameter can follow another one.
-    for parameter in parameters.iter_mut().filter(|parameter| !origins.contains_key(&parameter.name)) {
+    for parameter in
+        parameters.iter_mut().filter(|parameter| !origins.contains_key(&parameter.name_in_formulas()))
+    {
         parameter.value = parameter.value_in(&document);
     }
     let values = Values::of(&parameters);
-    for rule in rules.iter().filter(|rule| rule.applies_to(&values)) {
+    for rule in rules.iter().filter(|rule| values.meet(Some(&rule.when))) {
         if let Some((origin, error)) = origin_in(&rule.when).zip(rule.error.as_ref()) {
             diagnostics.add(origin, &error.0, Some("change one of these parameters".to_owned()));
         }
@@ -351,9 +384,7 @@ impl Scenario {
         let new_value =
             |name: &str| changed.iter().find(|(changed, _)| *changed == name).map(|(_, value)| *value);
         for parameter in &self.parameters {
-            values.0.extend(
-                new_value(&parameter.name).map(|value| (&*parameter.name, parameter.with_unit(value))),
-            );
+            values.0.extend(new_value(&parameter.name).map(|value| parameter.in_formulas(value)));
         }
         let following = self.parameters.iter().filter_map(|parameter| {
             let formula = parameter.follows.as_ref()?;
@@ -412,11 +443,13 @@ impl Scenario {
                 || one.equals.paths.iter().any(|path| names.contains(&&*path.steps.join(".")))
         };
         let mut paths = self.broken_rules().flat_map(|rule| &rule.when.paths);
-        paths.any(|path| self.parameters.iter().filter(is_named).any(|one| one.name == path.steps.join(".")))
+        paths.any(|path| {
+            self.parameters.iter().filter(is_named).any(|one| one.name_in_formulas() == path.steps.join("."))
+        })
     }
 
     fn broken_rules(&self) -> impl Iterator<Item = &Rule> {
         let (is_changed, values) = (!self.changed_parameters().is_empty(), Values::of(&self.parameters));
-        self.rules.iter().filter(move |rule| is_changed && rule.applies_to(&values))
+        self.rules.iter().filter(move |rule| is_changed && values.meet(Some(&rule.when)))
     }
 }

@@ -1,4 +1,5 @@
-//! Short names for keys: `interval` stands for `topology.interval`.
+//! Short names for keys: `interval` stands for `topology.interval`. The settings of a real system have several spellings, too:
+//! `session_timeout_ms` stands for `session.timeout.ms`.
 
 use super::Scenario;
 use crate::base::config::{Document, Table, TableDeclaration, Value, ValueKind};
@@ -12,7 +13,9 @@ const USUAL_TABLES: [&str; 4] = ["cluster", "topology", "verdict", "network"];
 pub(crate) fn full_path(document: &Document, key: &str) -> Result<String, String> {
     let (scenario, root) = (Scenario::declaration(), document.root());
     let tables = scenario.all_keys();
-    if key.contains('.') || tables.iter().any(|table| table.name == key) || is_parameter(root, key) {
+    let settings = settings_of_system(root);
+    let is_path = tables.iter().any(|table| key.split('.').next() == Some(table.name));
+    if is_path || settings.iter().any(|setting| setting.name == key) {
         return Ok(key.to_owned());
     }
     let paths: Vec<String> = tables
@@ -29,6 +32,7 @@ pub(crate) fn full_path(document: &Document, key: &str) -> Result<String, String
         .map(|table| format!("{}.{key}", table.name))
         .collect();
     let is_detector_key = || has_key(&<DetectorConfig as Table<HeartbeatTiming>>::declaration(), None, key);
+    let paths = if paths.is_empty() { other_spellings(&settings, key) } else { paths };
     match &paths[..] {
         [] if is_detector_key() => {
             Err(format!("this scenario has no detector with `{key}`; hbsim show lists its keys"))
@@ -46,10 +50,51 @@ fn has_key(table: &TableDeclaration, kind: Option<&str>, key: &str) -> bool {
     keys.any(|declared| declared.name == key) || key == "kind" && !table.all_kinds().is_empty()
 }
 
-/// Whether a real system has a setting of this name.
-fn is_parameter(root: &Value, key: &str) -> bool {
-    let parameters = root.get(&["parameters".to_owned()]).map(|list| &list.kind);
-    matches!(parameters, Some(ValueKind::List(all)) if all.iter().any(|one| text_at(one, "name") == Some(key)))
+/// A setting of a real system.
+struct SystemSetting<'a> {
+    name: &'a str,
+    /// Its line in a configuration, and where that belongs.
+    context: String,
+}
+
+fn settings_of_system(root: &Value) -> Vec<SystemSetting<'_>> {
+    let parameters = items_at(root, "parameters").filter_map(|one| {
+        let context = ["place", "line"].map(|key| text_at(one, key).unwrap_or_default()).concat();
+        Some(SystemSetting { name: text_at(one, "name")?, context })
+    });
+    let others = items_at(root, "not_simulated").flat_map(|one| items_at(one, "names")).filter_map(|name| {
+        let ValueKind::Text(name) = &name.kind else { return None };
+        Some(SystemSetting { name, context: String::new() })
+    });
+    parameters.chain(others).collect()
+}
+
+/// The settings that a key can mean. Clients differ in case and separators, and configurations in what they write before a
+/// name: `livenessProbe.periodSeconds`, `RenewDeadline`.
+fn other_spellings(settings: &[SystemSetting<'_>], key: &str) -> Vec<String> {
+    let letters = |text: &str| text.replace(|c: char| !c.is_alphanumeric(), "").to_lowercase();
+    let key = letters(key);
+    let is_whole = |setting: &&SystemSetting<'_>| {
+        key.strip_suffix(&letters(setting.name))
+            .is_some_and(|before| letters(&setting.context).contains(before))
+    };
+    let is_end = |setting: &&SystemSetting<'_>| {
+        let mut separators = setting.name.match_indices(['.', '-']);
+        // A single word says too little.
+        separators.any(|(at, _)| {
+            letters(&setting.name[at..]) == key && setting.name[at + 1..].contains(['.', '-', '_'])
+        })
+    };
+    let whole = settings.iter().filter(is_whole).max_by_key(|setting| setting.name.len());
+    let found = whole.map_or_else(|| settings.iter().filter(is_end).collect(), |setting| vec![setting]);
+    found.into_iter().map(|setting| setting.name.to_owned()).collect()
+}
+
+fn items_at<'a>(table: &'a Value, key: &str) -> std::slice::Iter<'a, Value> {
+    match table.get(&[key.to_owned()]).map(|list| &list.kind) {
+        Some(ValueKind::List(items)) => items.iter(),
+        _ => [].iter(),
+    }
 }
 
 fn text_at<'a>(table: &'a Value, key: &str) -> Option<&'a str> {

@@ -15,6 +15,7 @@ impl Scenario {
     /// Warnings about settings that are valid but probably not intended.
     pub(crate) fn warnings(&self) -> Vec<String> {
         let mut warnings = [self.traps(), self.timeout_warnings()].concat();
+        warnings.extend(self.notes_on_ignored_settings());
         let min_timeout = self.detector_silence().map(|silence| silence.min);
         if let Some(timeout) =
             min_timeout.filter(|timeout| !self.detector.is_disabled() && *timeout >= self.duration)

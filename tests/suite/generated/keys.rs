@@ -11,7 +11,7 @@ use crate::program::hbsim_ok;
 const SEEDS: u64 = 2_000;
 
 /// Keys that change no run.
-const WITHOUT_EFFECT: [&str; 15] = [
+const WITHOUT_EFFECT: [&str; 16] = [
     "Scenario.name",
     "Scenario.about",
     "Scenario.notice",
@@ -21,6 +21,7 @@ const WITHOUT_EFFECT: [&str; 15] = [
     "Scenario.expect",
     "Scenario.parameters",
     "Scenario.rules",
+    "Scenario.not_simulated",
     "Scenario.sweep",
     "Conditions.about",
     "Conditions.notes",

@@ -102,6 +102,7 @@ impl FormulaValue {
         let result = |a: f64, b: f64| match function {
             "round_down" => libm::floor(a / b) * b,
             "round_up" => libm::ceil(a / b) * b,
+            "max" => a.max(b),
             _ => a.min(b),
         };
         match (self, other) {

@@ -1,13 +1,15 @@
 //! The parameters of the built-in systems.
 
 use crate::base::config::Document;
-use crate::model::scenario::{Scenario, built_in};
+use crate::model::scenario::{Scenario, built_in, full_path};
 
-/// A system with these arguments of `--set`, separated by spaces.
+/// A system with these arguments of `--set`, separated by spaces. Names can have any of their spellings.
 fn read(system: &str, sets: &str) -> Result<Scenario, String> {
     let system = built_in::find(system).expect(system);
     let mut document = Document::parse(system.path, system.text)?;
-    sets.split_whitespace().try_for_each(|set| document.set(set))?;
+    for (key, value) in sets.split_whitespace().filter_map(|set| set.split_once('=')) {
+        document.set(&format!("{}={value}", full_path(&document, key)?))?;
+    }
     Ok(Scenario::read(&document, system.input_files())?)
 }
 
@@ -17,13 +19,20 @@ fn every_parameter_agrees_with_the_keys_of_its_system() {
         let unchanged = read(system.path, "").expect(system.path);
         for parameter in &unchanged.parameters {
             let (name, default) = (&parameter.name, parameter.default);
-            let with = |value: f64| read(system.path, &format!("{name}={value}")).expect(name);
+            let with = |value: f64| {
+                read(system.path, &format!("{}={value}", parameter.name_in_formulas())).expect(name)
+            };
             assert_eq!(with(default).to_resolved_toml(), unchanged.to_resolved_toml(), "{name}");
             // Twice as much would break a rule of the system.
             let is_limited = ["leader-elect-renew-deadline", "loop_wait", "retry_timeout", "quorum"]
                 .contains(&&**name)
                 || name.ends_with(".probe_timeout");
-            let value = if is_limited { default / 2.0 } else { default * 2.0 };
+            let value = match default {
+                0.0 => 1000.0,
+                ..1.0 => default - parameter.step,
+                _ if is_limited => default / 2.0,
+                _ => default * 2.0,
+            };
             let change = format!("{name}: {} → {}", parameter.format(default), parameter.format(value));
             assert_eq!(with(value).changed_parameters()[0], change);
         }
@@ -35,6 +44,12 @@ fn a_parameter_sets_the_keys_that_depend_on_it() {
     for (system, parameters, keys) in [
         ("kafka-consumer", "session.timeout.ms=20s", "detector.timeout=20s"),
         ("kafka-consumer", "session.timeout.ms=20000 detector.timeout=9s", "detector.timeout=9s"),
+        ("haproxy-http", "inter=1s", "topology.interval=1s topology.probe_timeout=1s"),
+        (
+            "haproxy-http",
+            "timeout_check=5s inter=1s",
+            "topology.interval=1s topology.probe_timeout=5s topology.connect_within=1s",
+        ),
         ("hdfs-datanode", "dfs.heartbeat.interval=1", "topology.interval=1s detector.timeout=610s"),
         (
             "zookeeper-session",
@@ -54,6 +69,37 @@ fn a_parameter_sets_the_keys_that_depend_on_it() {
 }
 
 #[test]
+fn settings_are_accepted_as_configurations_write_them() {
+    for (system, written, meant) in [
+        ("kafka-consumer", "max_poll_interval_ms=600000", "topology.stall_limit=10m"),
+        ("kubernetes-liveness", "livenessProbe.timeoutSeconds=15", "topology.probe_timeout=15s"),
+        ("kubernetes-leader-election", "LeaseDuration=1m30s", "detector.timeout=90s"),
+        ("kubernetes-leader-election", "retryPeriod=500ms", "leader-elect-retry-period=0.5"),
+        ("akka-cluster", "akka.cluster.failure-detector.threshold=12", "detector.threshold=12.0"),
+        ("eureka", "eureka.instance.lease-renewal-interval-in-seconds=10", "topology.interval=10s"),
+        ("memberlist-lan", "SuspicionMult=6", "topology.suspicion_mult=6"),
+        ("consul-check", "failures_before_critical=0", ""),
+    ] {
+        let resolved = |sets| read(system, sets).expect(sets).to_resolved_toml();
+        assert_eq!(resolved(written), resolved(meant), "{written}");
+    }
+}
+
+#[test]
+fn a_setting_that_is_not_simulated_gets_a_note_and_changes_nothing() {
+    for system in built_in::SYSTEMS {
+        let unchanged = read(system.path, "").expect(system.path);
+        assert_eq!(unchanged.notes_on_ignored_settings().next(), None);
+        for name in unchanged.not_simulated.iter().flat_map(super::NotSimulated::names) {
+            let scenario = read(system.path, &format!("{}=7", name.replace(' ', "_"))).expect(name);
+            assert_eq!(scenario.to_resolved_toml(), unchanged.to_resolved_toml(), "{name}");
+            let note = format!("{name} is not simulated: ");
+            assert!(scenario.warnings().iter().any(|warning| warning.starts_with(&note)), "{name}");
+        }
+    }
+}
+
+#[test]
 fn what_the_system_refuses_is_an_error() {
     for (system, sets, error) in [
         ("cassandra", "phi_convict_threshold=17", "must be at most 16"),
@@ -61,6 +107,7 @@ fn what_the_system_refuses_is_an_error() {
         ("cassandra", "phi=9", "use phi_convict_threshold"),
         ("cassandra", "detector={kind='misses'} phi_convict_threshold=9", "has no effect"),
         ("kubernetes-liveness", "periodSeconds=1500ms", "must be a multiple of 1"),
+        ("kubernetes-liveness", "startupProbe.periodSeconds=5", "is not a parameter of this system"),
         ("kafka-consumer", "session.timeout=20s", "did you mean `session.timeout.ms`?"),
         ("etcd-raft", "heartbeat-interval=300", "at least 5 times heartbeat-interval"),
         ("etcd-raft", "rules.0.when=timeout<1s", "this is not a parameter"),
