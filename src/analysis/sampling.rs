@@ -144,7 +144,7 @@ pub(crate) struct FaultSampler<'a> {
     scenario: &'a Scenario,
     effort: Effort,
     trials: Trials<'a>,
-    /// Pauses and outages of each role, and then what other faults do.
+    /// The disturbances of each role, and then what other faults do.
     exposures: Vec<Exposure>,
     /// The longest harmless length of the exposures that were searched, by their position.
     survived: BTreeMap<usize, f64>,
@@ -158,7 +158,7 @@ impl<'a> FaultSampler<'a> {
 
     fn with_trials(trials: Trials<'a>, effort: Effort) -> FaultSampler<'a> {
         let scenario = trials.scenario();
-        let exposures = Exposure::pauses_and_outages(scenario);
+        let exposures = Exposure::disturbances(scenario);
         FaultSampler { scenario, effort, trials, exposures, survived: BTreeMap::new() }
     }
 
@@ -303,7 +303,14 @@ impl<'a> FaultSampler<'a> {
 
     /// The longest fault that is simulated.
     fn longest_trial(&self) -> f64 {
-        self.within(LONGEST_TRIAL, self.trials.affordable_in_fault(SHARE_OF_RUN * self.effort.usual))
+        let usual =
+            self.within(LONGEST_TRIAL, self.trials.affordable_in_fault(SHARE_OF_RUN * self.effort.usual));
+        usual.max(self.stall_limit() + self.trials.spacing.reaction)
+    }
+
+    /// How long a stall must last before the timeout even starts.
+    fn stall_limit(&self) -> f64 {
+        self.scenario.stall_noticed_after().unwrap_or_default().seconds()
     }
 
     /// The length of a stretch of ordinary time.

@@ -13,7 +13,7 @@ mod settings;
 mod tests;
 
 pub(crate) use assessment::{Candidate, Evaluator, Risks};
-pub use goals::{DetectionGoal, FalsePositivesGoal, MessagesGoal};
+pub use goals::{DetectionGoal, FalsePositivesGoal, MessagesGoal, SurvivalGoal};
 pub(crate) use goals::{GoalKind, Goals};
 pub(crate) use search::{Advice, Tuning, tune};
 pub(crate) use settings::{Setting, Settings};

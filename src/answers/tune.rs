@@ -14,15 +14,15 @@ use crate::answers::formats::{Block, Report, Section};
 use crate::base::statistics::Estimate;
 use crate::base::units::numbers::{counted, format_seconds, percent, short_duration};
 use crate::model::faults::Failure;
-use crate::model::metrics::Statistic;
+use crate::model::metrics::{Disturbance, Statistic};
 use table::{comparison, rate_text, times_of, value_of};
 
 /// The result of a search.
 pub(crate) fn tuning_report(tuning: &Tuning) -> Report {
-    let Tuning { chosen, scenario, .. } = tuning;
+    let scenario = &tuning.scenario;
     let mut overview = Vec::new();
     if tuning.advice == Advice::Change {
-        overview.push(Block::Code(lines_to_paste(tuning, chosen).join("\n")));
+        overview.push(Block::Code(lines_of_advice(tuning).join("\n")));
     }
     overview.push(Block::Table(comparison(tuning)));
     let paragraphs = if tuning.meets_goals() { remarks(tuning) } else { options(tuning) };
@@ -61,7 +61,9 @@ fn answer(tuning: &Tuning) -> String {
         }
         Advice::Keep => format!("Your settings meet {all_goals} {conditions}."),
         Advice::Change => {
-            format!("Use {}. That meets {all_goals} {conditions}.", changes_text(tuning, chosen))
+            let start =
+                if for_stall(tuning).is_some() { "If the process is paused or cut off, use" } else { "Use" };
+            format!("{start} {}. That meets {all_goals} {conditions}.", changes_text(tuning, chosen))
         }
         Advice::CheckFailed if goals.count() == 0 => format!("Your settings do not work {conditions}."),
         Advice::CheckFailed => {
@@ -80,6 +82,10 @@ fn answer(tuning: &Tuning) -> String {
     sentences.extend(not_working_sentence(tuning));
     if tuning.advice == Advice::Change && goals.detection.is_none() {
         sentences.push(detection_sentence(tuning));
+    }
+    match for_stall(tuning).map(|candidate| stall_sentence(tuning, candidate)) {
+        Some(sentence) if tuning.meets_goals() => sentences.insert(0, sentence),
+        sentence => sentences.extend(sentence.or_else(|| unnoticed_stall_sentence(tuning))),
     }
     let lacks_margin =
         goals.detection.is_some_and(|goal| chosen.detection.time.high >= goal.limit_with_margin());
@@ -104,6 +110,33 @@ fn answer(tuning: &Tuning) -> String {
     sentences.join(" ")
 }
 
+/// The setting for a stall, if it is not the chosen one.
+fn for_stall(Tuning { for_stall, chosen, .. }: &Tuning) -> Option<&Candidate> {
+    for_stall.as_ref().filter(|for_stall| for_stall.setting.assignments != chosen.setting.assignments)
+}
+
+fn stall_sentence(tuning: &Tuning, candidate: &Candidate) -> String {
+    match candidate.setting.assignments.is_empty() {
+        true => "If only the application stalls, keep your settings.".to_owned(),
+        false => format!("If only the application stalls, use {}.", changes_text(tuning, candidate)),
+    }
+}
+
+/// Where heartbeats never wait for the application, that is an assumption of the scenario. Users must check it.
+fn unnoticed_stall_sentence(tuning: &Tuning) -> Option<String> {
+    let text = match tuning.goals.survival?.disturbance {
+        _ if tuning.scenario.stall_noticed_after().is_some() => return None,
+        Some(Disturbance::Stall) => {
+            "This assumes that heartbeats go on during a stall. If it stops them, too, ask for a pause instead."
+        }
+        _ if tuning.depends_on_kind_of_fault() => {
+            "A stall of the application needs no change if its heartbeats go on."
+        }
+        _ => return None,
+    };
+    Some(text.to_owned())
+}
+
 /// Says so if the cluster does not even work without faults, with the user's setting or else with the nearest one.
 fn not_working_sentence(Tuning { current, chosen, .. }: &Tuning) -> Option<String> {
     let candidates = [("your settings", current), ("the nearest setting", chosen)];
@@ -119,16 +152,22 @@ fn not_working_sentence(Tuning { current, chosen, .. }: &Tuning) -> Option<Strin
 /// What the current setting delivers.
 fn review(tuning: &Tuning) -> String {
     let risks = &tuning.current.risks;
-    let survived = |article: &str, noun: &str, seconds: f64| match seconds {
-        0.0 => format!("not every short {noun}"),
-        f64::INFINITY => format!("any {noun}"),
-        _ => format!("{article} {noun} of {}", format_seconds(seconds)),
+    let survived = |kind: Disturbance| {
+        let (with_article, seconds) = (kind.with_article(), risks.survival.of(Some(kind)));
+        let noun = with_article.rsplit(' ').next().unwrap_or_default();
+        match seconds {
+            0.0 => format!("not every short {noun}"),
+            f64::INFINITY => format!("any {noun}"),
+            _ => format!("{with_article} of {}", format_seconds(seconds)),
+        }
     };
+    let is_known =
+        |kind: &Disturbance| *kind != Disturbance::Stall || tuning.scenario.stall_noticed_after().is_some();
+    let survived: Vec<String> = Disturbance::ALL.into_iter().filter(is_known).map(survived).collect();
     format!(
-        "{} A node survives {} and {}. {}",
+        "{} A node survives {}. {}",
         detection_sentence(tuning),
-        survived("a", "pause", risks.survival.pause),
-        survived("an", "outage", risks.survival.outage),
+        list_text(&Vec::from_iter(survived.iter().map(String::as_str))),
         rate_sentence(&tuning.scenario, &risks.false_positives)
     )
 }
@@ -159,9 +198,10 @@ fn goals_text(Tuning { goals, .. }: &Tuning, kinds: &[GoalKind]) -> String {
         GoalKind::FalsePositives => goals.false_positives.map(|goal| {
             format!("have less than {} per {}", counted(goal.limit, "false positive"), goal.unit())
         }),
-        GoalKind::Survival => {
-            goals.survival.map(|span| format!("survive faults of {}", format_seconds(span.seconds())))
-        }
+        GoalKind::Survival => goals.survival.map(|goal| {
+            let what = goal.disturbance.map_or("faults", Disturbance::with_article);
+            format!("survive {what} of {}", format_seconds(goal.length.seconds()))
+        }),
         GoalKind::Messages => {
             goals.messages.map(|goal| format!("send less than {} a second", counted(goal.per_s, "message")))
         }
@@ -192,6 +232,17 @@ fn changes_text(tuning: &Tuning, candidate: &Candidate) -> String {
         }
     }
     list_text(&texts.iter().map(String::as_str).collect::<Vec<_>>())
+}
+
+/// The lines of the recommendation. If a stall needs only some of them, these come first.
+fn lines_of_advice(tuning: &Tuning) -> Vec<String> {
+    let mut all = lines_to_paste(tuning, &tuning.chosen);
+    let Some(for_stall) = for_stall(tuning).filter(|one| !one.setting.assignments.is_empty()) else {
+        return all;
+    };
+    let first = lines_to_paste(tuning, for_stall);
+    all.retain(|line| !first.contains(line));
+    [first, vec!["# only for a pause or an outage".to_owned()], all].concat()
 }
 
 /// The lines that change in the configuration of the real system, or else the options for hbsim. The current setting has

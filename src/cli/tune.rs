@@ -3,12 +3,11 @@
 use clap::Args;
 
 use super::experiment::ExperimentOptions;
-use super::inputs::{ScenarioArguments, parse_time};
+use super::inputs::ScenarioArguments;
 use super::printing::Status;
-use crate::analysis::tuning::{DetectionGoal, FalsePositivesGoal, MessagesGoal};
+use crate::analysis::tuning::{DetectionGoal, FalsePositivesGoal, MessagesGoal, SurvivalGoal};
 use crate::base::config::Assignment;
 use crate::base::error::Error;
-use crate::base::units::time::Span;
 use crate::commands::{Job, Request};
 use crate::model::sweep::split_axes;
 
@@ -28,9 +27,10 @@ pub(super) struct TuneArguments {
     /// How often a living node may be declared dead: '< 1/month' in the whole cluster, '< 0.1/node-year'
     #[arg(long, value_name = "GOAL")]
     false_positives: Option<FalsePositivesGoal>,
-    /// A pause or an outage of one node that lasts this long must cause no false positive: 60s
-    #[arg(long, value_name = "TIME", value_parser = parse_time)]
-    survive: Option<Span>,
+    /// A fault of one node that must cause no false positive: 60s, or only 'stall 7m' (the application), 'pause 30s' (the
+    /// whole process) or 'outage 10s' (the network)
+    #[arg(long, value_name = "GOAL")]
+    survive: Option<SurvivalGoal>,
     /// How many messages the cluster may send: '< 100/s'. Only this goal makes the interval longer
     #[arg(long, value_name = "GOAL")]
     messages: Option<MessagesGoal>,

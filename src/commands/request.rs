@@ -4,9 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{ConditionsInput, ScenarioInput};
 use crate::analysis::runner::PrecisionGoal;
-use crate::analysis::tuning::{DetectionGoal, FalsePositivesGoal, MessagesGoal};
+use crate::analysis::tuning::{DetectionGoal, FalsePositivesGoal, MessagesGoal, SurvivalGoal};
 use crate::base::config::{Assignment, InputFile};
-use crate::base::units::time::Span;
 
 /// A question, with everything that its answer depends on. Most are the command of the same name.
 ///
@@ -104,7 +103,7 @@ pub enum Request {
     ///     scenario: ScenarioInput::built_in("kafka-consumer")?,
     ///     detect: Some("< 1m".parse()?),
     ///     false_positives: Some("< 1/month".parse()?),
-    ///     survive: Some(Span::from_secs(20)),
+    ///     survive: Some("pause 20s".parse()?),
     ///     messages: None,
     ///     keep: Vec::new(),
     ///     over: Vec::new(),
@@ -119,8 +118,8 @@ pub enum Request {
         detect: Option<DetectionGoal>,
         /// How often a living node may be declared dead.
         false_positives: Option<FalsePositivesGoal>,
-        /// The length of a pause or an outage of one node that must cause no false positive.
-        survive: Option<Span>,
+        /// A stall, pause or outage of one node that must cause no false positive.
+        survive: Option<SurvivalGoal>,
         /// How many messages the cluster may send.
         messages: Option<MessagesGoal>,
         /// The names of settings that must not change.

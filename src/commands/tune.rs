@@ -3,12 +3,11 @@
 use super::{ConditionsInput, ScenarioInput, Workspace};
 use crate::analysis::runner::{Plan, RunId, Runner};
 use crate::analysis::sampling::{Effort, FaultSampler};
-use crate::analysis::tuning::{Evaluator, Goals, Risks, Settings, Tuning, tune};
+use crate::analysis::tuning::{Evaluator, Goals, Risks, Settings, SurvivalGoal, Tuning, tune};
 use crate::answers::formats::Report;
 use crate::answers::{tuning_report, write_tuning};
 use crate::base::config::Assignment;
 use crate::base::error::Error;
-use crate::base::units::time::Span;
 use crate::model::metrics::RunRecord;
 use crate::model::scenario::{Scenario, built_in, full_path};
 
@@ -111,10 +110,11 @@ impl Evaluator for Steps<'_> {
         })
     }
 
-    fn survives(&mut self, scenario: &Scenario, length: Span) -> Result<bool, Error> {
+    fn survives(&mut self, scenario: &Scenario, goal: SurvivalGoal) -> Result<bool, Error> {
         self.count += 1;
         self.workspace.sample(RunId { combination: self.count, run: 0 }, scenario, |control| {
-            FaultSampler::new(scenario, Effort::FULL, control).survives(length.seconds())
+            FaultSampler::new(scenario, Effort::FULL, control)
+                .survives(goal.disturbance, goal.length.seconds())
         })
     }
 }

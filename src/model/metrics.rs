@@ -20,7 +20,7 @@ pub(crate) use comparison::{
 use followed::with_unfollowed_members;
 pub(crate) use formula::{CrashDuration, CrashDurations, DetectedBy, MetricFormula, Statistic};
 pub use long_term::LongTermRate;
-pub(crate) use long_term::{RateCause, RateSource, Survival};
+pub(crate) use long_term::{Disturbance, RateCause, RateSource, Survival};
 pub use metric::Metric;
 pub use run_record::RunRecord;
 pub(crate) use run_record::{PossibleEvents, RunSink};

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use super::trials::{Trial, TrialEvent};
 use crate::engine::protocol::cluster::{NodeId, NodeRole};
 use crate::engine::protocol::{FaultEffect, FaultTarget, PauseScope};
-use crate::model::logs::ReplayKind;
+use crate::model::metrics::Disturbance;
 use crate::model::scenario::Scenario;
 
 /// If one of this many members has a fault, the others hardly lack its votes and the news that it would pass on.
@@ -24,12 +24,17 @@ pub(super) struct Exposure {
 }
 
 impl Exposure {
-    /// A pause and an outage of a node of each role.
-    pub(super) fn pauses_and_outages(scenario: &Scenario) -> Vec<Exposure> {
-        let nodes: Vec<_> =
-            (0..scenario.cluster().nodes()).map(|node| vec![FaultTarget::Node(NodeId(node))]).collect();
-        let effects = [FaultEffect::pause(PauseScope::Process), FaultEffect::outage()];
-        effects.iter().flat_map(|effect| Exposure::by_role(effect, &nodes, scenario)).collect()
+    /// A pause and an outage of a node of each role, and a stall of a member if anybody can notice that.
+    pub(super) fn disturbances(scenario: &Scenario) -> Vec<Exposure> {
+        let cluster = scenario.cluster();
+        let nodes: Vec<_> = (0..cluster.nodes()).map(|node| vec![FaultTarget::Node(NodeId(node))]).collect();
+        let can_stall = scenario.stall_noticed_after().map_or(0, |_| cluster.members as usize);
+        let effects = [
+            (FaultEffect::pause(PauseScope::Process), &nodes[..]),
+            (FaultEffect::outage(), &nodes[..]),
+            (FaultEffect::pause(PauseScope::Application), &nodes[..can_stall]),
+        ];
+        effects.iter().flat_map(|(effect, nodes)| Exposure::by_role(effect, nodes, scenario)).collect()
     }
 
     /// Divides the targets of a fault by their role. Leading is a role, too.
@@ -76,11 +81,12 @@ impl Exposure {
         has_same_effect && self.targets == other.targets
     }
 
-    /// What a log would call it, if it silences a node.
-    pub(super) fn kind(&self) -> Option<ReplayKind> {
+    /// What it is for a node, if it can be survived.
+    pub(super) fn disturbance(&self) -> Option<Disturbance> {
         match self.effect {
-            FaultEffect::Pause(_) => Some(ReplayKind::Pause),
-            FaultEffect::Partition(_) => Some(ReplayKind::Outage),
+            FaultEffect::Pause(pause) if pause.scope == PauseScope::Application => Some(Disturbance::Stall),
+            FaultEffect::Pause(_) => Some(Disturbance::Pause),
+            FaultEffect::Partition(_) => Some(Disturbance::Outage),
             _ => None,
         }
     }

@@ -12,6 +12,7 @@ use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::rng::RandomStreams;
 use crate::model::faults::replay::{Replay, ReplayEvent};
 use crate::model::logs::ReplayKind;
+use crate::model::metrics::Disturbance;
 
 /// Events that go on for more reaction times than this are divided, so that a trial stays short.
 const LONGEST_SERIES: f64 = 8.0;
@@ -59,8 +60,8 @@ impl FaultSampler<'_> {
         let only_members = nodes.iter().all(|node| cluster.is_member(*node));
         let roles: fn(NodeRole) -> bool =
             if only_members { |role| role == NodeRole::Member } else { |_| true };
-        let pause = self.sure_share() * self.survived_by(ReplayKind::Pause, roles)?;
-        let outage = self.sure_share() * self.survived_by(ReplayKind::Outage, roles)?;
+        let pause = self.sure_share() * self.survived_by(Disturbance::Pause, roles)?;
+        let outage = self.sure_share() * self.survived_by(Disturbance::Outage, roles)?;
         // An event is survived if this is at most 1.
         let severity = |event: &ReplayEvent| match event.kind {
             ReplayKind::Pause => event.length() / pause,

@@ -6,8 +6,7 @@ use super::{FaultSampler, LONGEST_TRIAL};
 use crate::base::error::Error;
 use crate::base::units::numbers::round_to_two_digits;
 use crate::engine::protocol::cluster::NodeRole;
-use crate::model::logs::ReplayKind;
-use crate::model::metrics::Survival;
+use crate::model::metrics::{Disturbance, Survival};
 use crate::model::topologies::DetectionModel;
 
 /// The lengths that are tried double after this many steps. Each step adds about 4 %.
@@ -52,19 +51,19 @@ fn rounded_down(length: f64) -> f64 {
 }
 
 impl FaultSampler<'_> {
-    /// The longest pause and the longest outage that any single node may have, if no packet is lost by chance.
+    /// The longest stall, pause and outage that any single node may have, if no packet is lost by chance.
     pub(crate) fn survival(&mut self) -> Result<Survival, Error> {
-        Ok(Survival {
-            pause: rounded_down(self.survived_by(ReplayKind::Pause, |_| true)?),
-            outage: rounded_down(self.survived_by(ReplayKind::Outage, |_| true)?),
-        })
+        let [stall, pause, outage] =
+            Disturbance::ALL.map(|kind| self.survived_by(kind, |_| true).map(rounded_down));
+        Ok(Survival { stall: stall?, pause: pause?, outage: outage? })
     }
 
-    /// Whether every node survives a pause and an outage of this length. That is much faster to find out.
-    pub(crate) fn survives(&mut self, length: f64) -> Result<bool, Error> {
-        let exposures = Exposure::pauses_and_outages(self.scenario).len();
+    /// Whether every node survives one kind of disturbance, or else all, for this long. That is much faster to find out.
+    pub(crate) fn survives(&mut self, kind: Option<Disturbance>, length: f64) -> Result<bool, Error> {
+        let mut exposures = Vec::from_iter(0..Exposure::disturbances(self.scenario).len());
+        exposures.retain(|exposure| kind.is_none() || self.exposures[*exposure].disturbance() == kind);
         for trials in [1, self.trials_of_proof()] {
-            for exposure in 0..exposures {
+            for &exposure in &exposures {
                 if self.is_harmful(exposure, length * length_at(1), trials)? {
                     return Ok(false);
                 }
@@ -76,12 +75,12 @@ impl FaultSampler<'_> {
     /// The longest harmless length of one kind of fault, for some roles.
     pub(super) fn survived_by(
         &mut self,
-        kind: ReplayKind,
+        kind: Disturbance,
         counts: fn(NodeRole) -> bool,
     ) -> Result<f64, Error> {
         let mut shortest = f64::INFINITY;
-        for (position, exposure) in Exposure::pauses_and_outages(self.scenario).iter().enumerate() {
-            if exposure.kind() == Some(kind) && exposure.role.is_some_and(counts) {
+        for (position, exposure) in Exposure::disturbances(self.scenario).iter().enumerate() {
+            if exposure.disturbance() == Some(kind) && exposure.role.is_some_and(counts) {
                 shortest = shortest.min(self.survived(position)?);
             }
         }
@@ -130,9 +129,12 @@ impl FaultSampler<'_> {
         let (scale, reaction) = (self.scenario.time_scale(), self.trials.spacing.reaction);
         let is_member = self.exposures[exposure].role == Some(NodeRole::Member);
         let stride = if is_member { STRIDE_FOR_MEMBERS } else { 1 };
-        let mut step = step_below(FIRST_SHARE * (scale.timeout - scale.gap).max(SHORTEST_SHARE * scale.gap));
+        let is_stall = self.exposures[exposure].disturbance() == Some(Disturbance::Stall);
+        let stall_limit = Some(self.stall_limit()).filter(|limit| is_stall && *limit > 0.0);
+        let expected = stall_limit.unwrap_or(scale.timeout - scale.gap);
+        let mut step = step_below(FIRST_SHARE * expected.max(SHORTEST_SHARE * scale.gap));
         step -= step.rem_euclid(stride);
-        while length_at(step) <= LONGEST_TRIAL.min * reaction {
+        while length_at(step) <= LONGEST_TRIAL.min * reaction.max(stall_limit.unwrap_or(0.0)) {
             if self.is_harmful(exposure, length_at(step), 1)? {
                 return Ok(Some(step));
             }

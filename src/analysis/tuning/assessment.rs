@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::detection::{self, Detection};
-use super::goals::{GoalKind, Goals};
+use super::goals::{GoalKind, Goals, SurvivalGoal};
 use super::settings::{Setting, Settings};
 use crate::analysis::sampling::{Effort, FaultSampler};
 use crate::base::error::Error;
 use crate::base::statistics::Bounds;
 use crate::base::units::time::Span;
-use crate::model::metrics::{LongTermRate, Metric, RunRecord, Survival};
+use crate::model::metrics::{Disturbance, LongTermRate, Metric, RunRecord, Survival};
 use crate::model::scenario::Scenario;
 
 /// The first election can take several timeouts.
@@ -30,8 +30,8 @@ pub(crate) trait Evaluator {
     /// What fault sampling shows.
     fn risks(&mut self, scenario: &Scenario, effort: Effort) -> Result<Risks, Error>;
 
-    /// Roughly whether every node survives a pause and an outage of this length.
-    fn survives(&mut self, scenario: &Scenario, length: Span) -> Result<bool, Error>;
+    /// Roughly whether every node survives what a goal names.
+    fn survives(&mut self, scenario: &Scenario, goal: SurvivalGoal) -> Result<bool, Error>;
 }
 
 /// Whether results are precise enough for a recommendation. The limits of rough ones hold too, but are wider.
@@ -106,7 +106,10 @@ impl Candidate {
         let is_within_limit = match kind {
             GoalKind::Detection => self.detection.time.high < goals.detection?.limit.seconds(),
             GoalKind::FalsePositives => self.false_positives(goals).high < goals.false_positives?.limit,
-            GoalKind::Survival => self.risks.survival.shorter() >= goals.survival?.seconds(),
+            GoalKind::Survival => {
+                let SurvivalGoal { disturbance, length } = goals.survival?;
+                self.risks.survival.of(disturbance) >= length.seconds()
+            }
             GoalKind::Messages => goals.messages?.allows(self.baseline.messages_per_s),
         };
         Some(is_within_limit && self.baseline.works())
@@ -121,11 +124,12 @@ impl Candidate {
 /// Has settings simulated, and remembers the results by their assignments.
 pub(super) struct Assessor<'a> {
     settings: &'a Settings,
-    goals: Goals,
+    /// The goal for survival can change during a search. Results depend on the others.
+    pub goals: Goals,
     evaluator: &'a mut dyn Evaluator,
     detections: BTreeMap<Vec<String>, Detection>,
     risks: BTreeMap<(Vec<String>, Precision), Risks>,
-    survivals: BTreeMap<Vec<String>, bool>,
+    survivals: BTreeMap<(Vec<String>, SurvivalGoal), bool>,
     baselines: BTreeMap<Vec<String>, Baseline>,
 }
 
@@ -183,11 +187,12 @@ impl<'a> Assessor<'a> {
         })
     }
 
-    fn survives(&mut self, setting: &Setting, length: Span) -> Result<bool, Error> {
-        remembered(&mut self.survivals, setting.assignments.clone(), || {
+    fn survives(&mut self, setting: &Setting, goal: SurvivalGoal) -> Result<bool, Error> {
+        remembered(&mut self.survivals, (setting.assignments.clone(), goal), || {
             let scale = setting.scenario.time_scale();
-            let is_possible = length.seconds() < scale.longest_timeout + scale.gap;
-            Ok(is_possible && self.evaluator.survives(&self.settings.with(&setting.assignments)?, length)?)
+            let is_possible = goal.disturbance == Some(Disturbance::Stall)
+                || goal.length.seconds() < scale.longest_timeout + scale.gap;
+            Ok(is_possible && self.evaluator.survives(&self.settings.with(&setting.assignments)?, goal)?)
         })
     }
 
@@ -231,7 +236,7 @@ impl<'a> Assessor<'a> {
         if let Some(goal) = self.goals.survival {
             let needed = match self.survives(setting, goal)? {
                 true => 0.0,
-                false => 1.0 + goal.seconds() / setting.scenario.time_scale().timeout,
+                false => 1.0 + goal.length.seconds() / setting.scenario.time_scale().timeout,
             };
             let [low, value, high] = [factor.low, factor.value, factor.high].map(|end| end.max(needed));
             factor = Bounds { low, value, high };

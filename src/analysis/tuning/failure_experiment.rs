@@ -79,7 +79,10 @@ impl FailureExperiment {
     pub(super) fn in_scenario(self, scenario: &Scenario) -> Scenario {
         let (rounds, lasting, scale) =
             (self.rounds(scenario), lasting_faults(scenario), scenario.time_scale());
-        let expected = self.longer_by * (scale.longest_timeout + HEARTBEATS_TO_SPREAD * scale.gap);
+        let unnoticed =
+            scenario.stall_noticed_after().filter(|_| self.failure == Failure::Hang).unwrap_or_default();
+        let expected =
+            self.longer_by * (unnoticed.seconds() + scale.longest_timeout + HEARTBEATS_TO_SPREAD * scale.gap);
         let (runs, rounds_per_run) = match self.statistic {
             // A node that an action has killed would not be back for another crash. And a detector that recovers
             // slowly would need a whole warm-up after each, with a result that depends on the phases of its run.

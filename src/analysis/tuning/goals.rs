@@ -5,7 +5,7 @@ use std::fmt;
 use crate::base::config::{closest_match, written_as_text};
 use crate::base::error::{Error, printable};
 use crate::base::units::time::Span;
-use crate::model::metrics::{DetectedBy, Statistic};
+use crate::model::metrics::{DetectedBy, Disturbance, Statistic};
 
 /// All goals. Each can be missing.
 #[derive(Clone, Copy, Debug)]
@@ -14,8 +14,8 @@ pub(crate) struct Goals {
     pub detection: Option<DetectionGoal>,
     /// The limit for false positives.
     pub false_positives: Option<FalsePositivesGoal>,
-    /// A pause or an outage of this length must cause no false positive.
-    pub survival: Option<Span>,
+    /// What must cause no false positive.
+    pub survival: Option<SurvivalGoal>,
     /// The limit for messages.
     pub messages: Option<MessagesGoal>,
 }
@@ -49,11 +49,6 @@ impl Goals {
 
     /// Returns an error if the goals make no sense. `limits_search` says whether the user has limited the values to try.
     pub(crate) fn check(&self, limits_search: bool) -> Result<(), Error> {
-        if self.survival == Some(Span::ZERO) {
-            return Err(
-                Error::invalid("--survive must be greater than 0s").with_help("write it like --survive 60s")
-            );
-        }
         if limits_search && self.count() == 0 {
             let help = "add a goal such as --detect 30s, or review one setting with --set";
             return Err(Error::invalid("--keep and --over have no effect without a goal").with_help(help));
@@ -70,6 +65,14 @@ impl Goals {
     pub(crate) fn rate_or_default(&self) -> FalsePositivesGoal {
         self.false_positives.unwrap_or(FalsePositivesGoal::NONE)
     }
+}
+
+/// A fault of one node that must cause no false positive. It is parsed from a text such as `60s`, which stands for all kinds,
+/// or `stall 7m`, `pause 30s` and `outage 10s`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct SurvivalGoal {
+    pub(crate) disturbance: Option<Disturbance>,
+    pub(crate) length: Span,
 }
 
 /// A limit for the messages of the whole cluster. It is parsed from a text such as `< 100/s`.
@@ -105,6 +108,8 @@ const PERIODS: [(&str, f64); 6] =
     [("hour", 1.0 / 24.0), ("day", 1.0), ("week", 7.0), ("month", 30.0), ("quarter", 90.0), ("year", 365.0)];
 const OBSERVERS: [(&str, DetectedBy); 3] =
     [("first", DetectedBy::First), ("majority", DetectedBy::Majority), ("all", DetectedBy::All)];
+const DISTURBANCES: [(&str, Disturbance); 3] =
+    [("stall", Disturbance::Stall), ("pause", Disturbance::Pause), ("outage", Disturbance::Outage)];
 const STATISTICS: [(&str, Statistic); 6] = [
     ("mean", Statistic::Mean),
     ("p50", Statistic::Quantile(0.5)),
@@ -196,6 +201,38 @@ impl FalsePositivesGoal {
     }
 }
 
+impl SurvivalGoal {
+    /// Parses `60s` or `stall 7m`.
+    fn read(text: &str) -> Result<SurvivalGoal, String> {
+        let example = "write it like 60s, or name the fault: \"stall 7m\", \"pause 30s\", \"outage 10s\"";
+        let (word, length) = text.split_at(text.find(|c: char| c.is_ascii_digit()).unwrap_or(0));
+        let disturbance = match word.trim_matches([' ', '=', ':']) {
+            "" => None,
+            word => Some(look_up(word, &DISTURBANCES, "a fault")?),
+        };
+        match length.parse().map_err(|error| format!("{error}; {example}"))? {
+            Span::ZERO => Err(format!("the length must be greater than 0s; {example}")),
+            length => Ok(SurvivalGoal { disturbance, length }),
+        }
+    }
+
+    /// The same length for a stall alone.
+    pub(super) fn of_stall(self) -> SurvivalGoal {
+        SurvivalGoal { disturbance: Some(Disturbance::Stall), ..self }
+    }
+}
+
+written_as_text!(SurvivalGoal);
+
+impl fmt::Display for SurvivalGoal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.disturbance {
+            Some(disturbance) => write!(f, "{} {}", word_for(disturbance, &DISTURBANCES), self.length),
+            None => write!(f, "{}", self.length),
+        }
+    }
+}
+
 impl MessagesGoal {
     fn read(text: &str) -> Result<MessagesGoal, String> {
         let (left, right) = split_comparison(text);
@@ -272,6 +309,9 @@ mod tests {
             assert_eq!(DetectionGoal::read(text).expect(text).to_string(), meaning);
             assert_eq!(DetectionGoal::read(meaning), DetectionGoal::read(text));
         }
+        for (text, meaning) in [("60s", "1m"), ("stall 7m", "stall 7m"), ("pause=1m30s", "pause 1m 30s")] {
+            assert_eq!(SurvivalGoal::read(text).expect(text).to_string(), meaning);
+        }
         for (text, meaning, days_of_200_nodes) in [
             ("< 1/month", "< 1/month", 30.0),
             ("2 per quarter", "< 2/quarter", 90.0),
@@ -293,6 +333,8 @@ mod tests {
             (detection("the first p99 < 10s"), "too many words"),
             (detection("p99 < 10"), "write it like \"< 30s\""),
             (detection("< 0s"), "the limit must be greater than 0s"),
+            (SurvivalGoal::read("stal 7m").expect_err("it is misspelt"), "did you mean stall?"),
+            (SurvivalGoal::read("stall").expect_err("it has no length"), "write it like 60s"),
             (rate("< 1"), "the period is missing"),
             (rate("fp < 1/day"), "`fp` does not belong before `<`"),
             (rate("< x/day"), "`x` is not a number"),

@@ -6,11 +6,15 @@
 //! 3. If that fails, the interval is halved.
 //! 4. Each other parameter of a real system is tried alone. It wins if it gives up clearly less, or changes by a smaller factor.
 //! 5. The interval only grows for a goal for messages, or if nothing else helps.
+//!
+//! A limit for stalls is independent of these values. If it is in the way, it is raised first.
 
 use super::assessment::{Assessor, Candidate, Evaluator, Precision};
-use super::goals::{GoalKind, Goals};
+use super::goals::{GoalKind, Goals, SurvivalGoal};
 use super::settings::{Setting, Settings};
 use crate::base::error::Error;
+use crate::base::units::time::Span;
+use crate::model::metrics::Disturbance;
 use crate::model::scenario::{ParameterRole, Scenario, TimeScale};
 
 /// An interval is not simulated if its shortest timeout is this many times the goal for the detection time.
@@ -50,6 +54,8 @@ pub(crate) struct Tuning {
     pub chosen: Candidate,
     /// The complete scenario with this setting.
     pub scenario: Scenario,
+    /// What is enough if the goal means a stall of the application, and that has a limit of its own.
+    pub for_stall: Option<Candidate>,
     /// The setting that the scenario had.
     pub current: Candidate,
     /// Without a recommendation: a setting that only misses the goal for the detection time.
@@ -78,6 +84,15 @@ impl Tuning {
     /// Whether the chosen setting is a recommendation.
     pub(crate) fn meets_goals(&self) -> bool {
         matches!(self.advice, Advice::Keep | Advice::Change)
+    }
+
+    /// Whether the goal names no kind of fault, and a stall would have another answer than a pause.
+    pub(crate) fn depends_on_kind_of_fault(&self) -> bool {
+        let Tuning { goals, current, scenario, .. } = self;
+        goals.survival.is_some_and(|goal| goal.disturbance.is_none())
+            && current.meets(GoalKind::Survival, goals) == Some(false)
+            && current.baseline.works()
+            && scenario.stall_noticed_after() != Some(Span::ZERO)
     }
 }
 
@@ -133,12 +148,16 @@ pub(crate) fn tune(
         chosen,
         scenario,
         current,
+        for_stall: None,
         slower: None,
         excluded: None,
         elsewhere: Vec::new(),
     };
     if !tuning.meets_goals() && goals.count() > 0 {
         search.add_options(&mut tuning, unrestricted)?;
+    }
+    if tuning.depends_on_kind_of_fault() && settings.current.stall_noticed_after().is_some() {
+        tuning.for_stall = search.for_stall(&tuning.current)?;
     }
     Ok(tuning)
 }
@@ -170,8 +189,45 @@ impl Search<'_> {
         self.best_change(current)
     }
 
+    /// The setting for a stall of the length that the goal names. That can be the current one.
+    fn for_stall(&mut self, current: &Candidate) -> Result<Option<Candidate>, Error> {
+        let goal = self.goals.survival.map(SurvivalGoal::of_stall);
+        self.with_survival_goal(goal, |search| {
+            if current.misses(&search.goals).is_empty() {
+                return Ok(Some(current.clone()));
+            }
+            search.best_change(current)?.map(|setting| search.assessor.candidate(&setting)).transpose()
+        })
+    }
+
+    /// Searches with another goal for survival, and then returns to its own.
+    fn with_survival_goal<T>(
+        &mut self,
+        goal: Option<SurvivalGoal>,
+        search: impl FnOnce(&mut Self) -> T,
+    ) -> T {
+        let own = self.goals.survival;
+        (self.goals.survival, self.assessor.goals.survival) = (goal, goal);
+        let result = search(self);
+        (self.goals.survival, self.assessor.goals.survival) = (own, own);
+        result
+    }
+
     /// Of the changes that meet all goals, the one that the rule prefers.
     fn best_change(&mut self, current: &Candidate) -> Result<Option<Setting>, Error> {
+        let stops_work = self.goals.survival.filter(|goal| goal.disturbance != Some(Disturbance::Outage));
+        let needed = stops_work.map(|goal| goal.length.scaled(CLEAR_FOR_PARAMETERS));
+        let Some(raised) = needed.and_then(|length| self.settings.with_stall_limit(length)) else {
+            return self.best_change_of_timing(current);
+        };
+        if self.assessor.is_safe(&raised)? && self.assessor.candidate(&raised)?.misses(&self.goals).is_empty()
+        {
+            return Ok(Some(raised));
+        }
+        self.among(self.settings.after(&raised), |search| search.best_change_of_timing(current))
+    }
+
+    fn best_change_of_timing(&mut self, current: &Candidate) -> Result<Option<Setting>, Error> {
         let mut best = if self.settings.is_fixed() { None } else { self.advisable()? };
         // Each search for a rate samples faults many times. That is only worth it if there is no answer yet.
         let is_slow = self.goals.false_positives.is_some() || current.risks.is_expensive();
@@ -203,7 +259,9 @@ impl Search<'_> {
                 .with_interval(Some(*interval))
                 .last()
                 .map(|setting| setting.scenario.time_scale());
-            longest.is_some_and(|scale| scale.timeout - scale.gap > CLEAR_FOR_PARAMETERS * fault.seconds())
+            longest.is_some_and(|scale| {
+                scale.timeout - scale.gap > CLEAR_FOR_PARAMETERS * fault.length.seconds()
+            })
         };
         let interval = self.settings.intervals.longer().find(outlasts_fault);
         match interval {
@@ -387,7 +445,8 @@ impl Search<'_> {
 
     /// The settings with an interval, from the shortest timeout to one that no goal can need.
     fn timeouts(&self, interval: Option<f64>, choice: Choice) -> Vec<Setting> {
-        let goals = [self.goals.detection.map(|goal| goal.limit), self.goals.survival];
+        let goals =
+            [self.goals.detection.map(|goal| goal.limit), self.goals.survival.map(|goal| goal.length)];
         let longest_goal = goals.into_iter().flatten().max().unwrap_or_default().seconds();
         let longest = (TIMES_GOAL * longest_goal)
             .max(TIMES_CURRENT * self.settings.current.time_scale().timeout)

@@ -24,6 +24,8 @@ pub(crate) struct Settings {
     pub(crate) timeouts: Axis,
     /// The keys and parameters that must not change.
     kept: Vec<String>,
+    /// Changes that every setting has.
+    decided: Vec<String>,
 }
 
 /// An interval and a timeout.
@@ -117,7 +119,16 @@ impl Settings {
             };
         let mut cluster = document.clone();
         cluster.remove("conditions");
-        Ok(Settings { current, document, cluster, files, intervals, timeouts, kept: Vec::new() })
+        Ok(Settings {
+            current,
+            document,
+            cluster,
+            files,
+            intervals,
+            timeouts,
+            kept: Vec::new(),
+            decided: Vec::new(),
+        })
     }
 
     /// If this key overrules a parameter of the system, it is varied in its place.
@@ -165,6 +176,21 @@ impl Settings {
             ..self.clone()
         };
         self.current.parameters.iter().filter(may_change).map(alone).collect()
+    }
+
+    /// The same with the changes of a setting in all of them.
+    pub(super) fn after(&self, setting: &Setting) -> Settings {
+        Settings { decided: setting.assignments.clone(), ..self.clone() }
+    }
+
+    /// The first round value of a parameter with which a stall of this length goes unnoticed, if the current one is too short.
+    pub(super) fn with_stall_limit(&self, length: Span) -> Option<Setting> {
+        let limit = |scenario: &Scenario| scenario.topology_properties().stall_limit;
+        limit(&self.current).filter(|current| *current < length)?;
+        self.single_parameters(None).iter().find_map(|alone| {
+            let mut settings = alone.with_interval(None);
+            settings.find(|setting| setting.is_round && limit(&setting.scenario) >= Some(length))
+        })
     }
 
     /// Tries only these values: `KEY=1s..5s` or `KEY=2,3,5`. Any other key than the interval replaces the timeout.
@@ -287,7 +313,7 @@ impl Settings {
                 && self.leaves_time_to_reply(scenario)
                 && self.has_kept_values(scenario);
             // A warning about values that stay is no reason against changing others.
-            let keys = setting.assignments.iter().filter_map(|set| Some(set.split_once('=')?.0));
+            let keys = setting.assignments.iter().map(|set| key_of(set));
             let has_trap = scenario.has_trap_about(&Vec::from_iter(keys));
             setting.lacks_heartbeats = allows_enough_heartbeats && !setting.covers_enough_heartbeats();
             setting.is_advisable =
@@ -320,6 +346,8 @@ impl Settings {
         let interval = interval.map_or(self.current.heartbeat_timing().interval, Span::from_seconds);
         assignments.extend(changed.map_or(Vec::new(), |value| self.timeout_assignments(interval, value)));
         assignments.extend(followers);
+        let is_overruled = |set: &str| assignments.iter().any(|own| key_of(own) == key_of(set));
+        assignments.extend(Vec::from_iter(self.decided.iter().filter(|set| !is_overruled(set)).cloned()));
         let scenario = self.read(&self.cluster, &assignments)?;
         let is_round = self.timeouts.is_list() || timeout.is_none_or(is_round);
         Ok(Setting { assignments, scenario, is_round, is_advisable: true, lacks_heartbeats: false })
@@ -472,6 +500,10 @@ fn timing_problems(scenario: &Scenario) -> Vec<String> {
     let overload =
         is_overloaded(scenario).then(|| "there are more heartbeats than the monitor can process".to_owned());
     scenario.timeout_warnings().into_iter().chain(overload).collect()
+}
+
+fn key_of(assignment: &str) -> &str {
+    assignment.split_once('=').map_or(assignment, |(key, _)| key)
 }
 
 /// Removes the errors of floating-point arithmetic.

@@ -6,7 +6,6 @@ use crate::analysis::sampling::{Effort, FaultSampler};
 use crate::analysis::single_run::run_alone;
 use crate::base::config::Document;
 use crate::base::error::Error;
-use crate::base::units::time::Span;
 use crate::engine::control::RunControl;
 use crate::model::metrics::RunRecord;
 use crate::model::scenario::{Scenario, built_in};
@@ -30,7 +29,7 @@ impl Evaluator for Meter {
         Ok(risks)
     }
 
-    fn survives(&mut self, _: &Scenario, _: Span) -> Result<bool, Error> {
+    fn survives(&mut self, _: &Scenario, _: SurvivalGoal) -> Result<bool, Error> {
         unreachable!("there is no such goal")
     }
 }

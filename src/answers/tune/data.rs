@@ -23,6 +23,7 @@ struct Answer<'a> {
     kept: bool,
     recommendation: Option<JsonSetting<'a>>,
     best: Option<JsonSetting<'a>>,
+    for_stall: Option<JsonSetting<'a>>,
     slower: Option<JsonSetting<'a>>,
     excluded: Option<JsonSetting<'a>>,
     current: JsonSetting<'a>,
@@ -39,6 +40,7 @@ struct JsonSetting<'a> {
     false_positives: Goal,
     #[serde(skip_serializing_if = "Option::is_none")]
     failover_s_mean: Option<Number>,
+    survives_stall_s: Number,
     survives_pause_s: Number,
     survives_outage_s: Number,
     misses: Vec<GoalKind>,
@@ -95,6 +97,7 @@ impl<'a> JsonSetting<'a> {
                 candidate.false_positives(goals),
             ),
             failover_s_mean: detection.failover.map(|seconds| Number(Some(seconds))),
+            survives_stall_s: Number(Some(risks.survival.stall)),
             survives_pause_s: Number(Some(risks.survival.pause)),
             survives_outage_s: Number(Some(risks.survival.outage)),
             misses: candidate.misses(goals),
@@ -121,6 +124,7 @@ pub(super) fn object(tuning: &Tuning) -> impl Serialize {
         kept: tuning.advice == Advice::Keep,
         recommendation: is_met.then(|| setting(&tuning.chosen)),
         best: (!is_met).then(|| setting(&tuning.chosen)),
+        for_stall: tuning.for_stall.as_ref().map(setting),
         slower: tuning.slower.as_ref().map(setting),
         excluded: tuning.excluded.as_ref().map(setting),
         current: setting(&tuning.current),
@@ -131,10 +135,17 @@ pub(super) fn object(tuning: &Tuning) -> impl Serialize {
 /// The chosen setting, the current one, and the options.
 pub(super) fn table(tuning: &Tuning) -> DataTable {
     let (detection, rate) = (tuning.goals.detection_or_default(), tuning.goals.rate_or_default());
-    let mut columns =
-        ["setting", "interval_s", "timeout_s", "messages_per_s", "survives_pause_s", "survives_outage_s"]
-            .map(str::to_owned)
-            .to_vec();
+    let mut columns = [
+        "setting",
+        "interval_s",
+        "timeout_s",
+        "messages_per_s",
+        "survives_stall_s",
+        "survives_pause_s",
+        "survives_outage_s",
+    ]
+    .map(str::to_owned)
+    .to_vec();
     for name in [format!("detection_s_{}", detection.label()), format!("false_positives_per_{}", rate.unit())]
     {
         columns.extend(["", "_low", "_high"].map(|suffix| name.replace([' ', '-'], "_") + suffix));
@@ -147,6 +158,7 @@ pub(super) fn table(tuning: &Tuning) -> DataTable {
             setting.interval().seconds(),
             setting.timeout().seconds(),
             baseline.messages_per_s,
+            risks.survival.stall,
             risks.survival.pause,
             risks.survival.outage,
         ];
@@ -157,6 +169,7 @@ pub(super) fn table(tuning: &Tuning) -> DataTable {
     };
     let mut rows = vec![row(if tuning.meets_goals() { "recommendation" } else { "best" }, &tuning.chosen)];
     rows.push(row("current", &tuning.current));
+    rows.extend(tuning.for_stall.iter().map(|for_stall| row("for_stall", for_stall)));
     rows.extend(tuning.slower.iter().map(|slower| row("slower", slower)));
     rows.extend(tuning.excluded.iter().map(|excluded| row("excluded", excluded)));
     DataTable::new(&columns, rows)

@@ -1,49 +1,165 @@
 //! The table of `hbsim tune`: the chosen setting beside the goals and the current one.
 
+use super::for_stall;
 use crate::analysis::tuning::{Candidate, GoalKind, Goals, Setting, Tuning};
 use crate::answers::formats::ReportTable;
 use crate::answers::long_term::is_only_limit;
 use crate::base::units::numbers::{
     byte_rate, format_number, format_seconds, round_to_two_digits, short_duration, short_number,
 };
+use crate::model::metrics::Disturbance;
 use crate::model::scenario::Parameter;
 
 /// Lower rates are not shown, because something else will go wrong first.
 const NEGLIGIBLE: f64 = 0.001;
+/// A longer name of a parameter would make the table too wide.
+const LONGEST_NAME: usize = 28;
+
+/// What a row shows.
+#[derive(Clone, Copy)]
+enum Row<'a> {
+    /// The parameter of the system at this position.
+    Parameter(usize, &'a str),
+    Interval,
+    Timeout,
+    Detection,
+    /// One kind of fault, or the worse of a pause and an outage.
+    Survival(Option<Disturbance>),
+    FalsePositives,
+    Messages,
+    Failover,
+}
 
 pub(super) fn comparison(tuning: &Tuning) -> ReportTable {
     let Tuning { chosen, current, goals, .. } = tuning;
-    let detection = format!("detection time ({})", goals.detection_or_default().label());
-    let figures = [&detection, "survives a pause of", "survives an outage of", "false positives", "messages"];
-    let figures = figures.into_iter().chain(chosen.detection.failover.map(|_| "failover time (mean)"));
-    // A long name of a parameter would make the table too wide.
-    let short = |name: String| {
-        if name.len() > 28 { name.rsplit('.').next().unwrap_or_default().to_owned() } else { name }
+    let rows = rows(tuning);
+    let cells = |candidate: &Candidate, is_main| {
+        rows.iter().map(|row| row.cell(tuning, candidate, is_main)).collect()
     };
-    let names =
-        values_of(tuning, chosen).into_iter().map(|(name, _)| short(name)).chain(figures.map(str::to_owned));
     let is_current = chosen.setting.assignments.is_empty();
+    let for_stall = changed_for_stall(tuning);
     let heading = match (is_current, tuning.meets_goals()) {
         (true, _) => "your settings",
+        (false, true) if for_stall.is_some() => "for all",
         (false, true) => "recommended",
         (false, false) => "nearest",
     };
-    let mut columns = vec![("", names.collect()), (heading, cells(tuning, chosen, true))];
-    columns.extend((goals.count() > 0).then(|| ("goal", judgements(tuning))));
-    columns.extend((!is_current).then(|| ("before", cells(tuning, current, false))));
+    let mut columns: Vec<(&str, Vec<String>)> = vec![("", rows.iter().map(|row| row.label(goals)).collect())];
+    columns.extend(for_stall.map(|candidate| ("for a stall", cells(candidate, false))));
+    columns.push((heading, cells(chosen, for_stall.is_none())));
+    columns.extend(
+        (goals.count() > 0).then(|| ("goal", rows.iter().map(|row| row.judgement(tuning)).collect())),
+    );
+    columns.extend((!is_current).then(|| ("before", cells(current, false))));
     let (headings, columns): (Vec<&str>, Vec<Vec<String>>) = columns.into_iter().unzip();
     let row = |row: usize| columns.iter().map(|column| column[row].clone()).collect();
-    ReportTable::new(&headings, (0..columns[0].len()).map(row).collect())
+    ReportTable::new(&headings, (0..rows.len()).map(row).collect())
 }
 
-/// The interval, the timeout and what else changes, with the names that the real system gives them.
-fn values_of(tuning: &Tuning, Candidate { setting, .. }: &Candidate) -> Vec<(String, String)> {
+fn changed_for_stall(tuning: &Tuning) -> Option<&Candidate> {
+    for_stall(tuning).filter(|candidate| !candidate.setting.assignments.is_empty())
+}
+
+/// A review has its main figures in the headline. An advice leaves out what neither changes nor has a goal.
+fn rows(tuning: &Tuning) -> Vec<Row<'_>> {
+    let Tuning { chosen, current, goals, .. } = tuning;
+    let mut rows = setting_rows(tuning);
+    if goals.count() > 0 {
+        rows.push(Row::Detection);
+        rows.extend(for_stall(tuning).map(|_| Row::Survival(Some(Disturbance::Stall))));
+        rows.extend([Row::Survival(goals.survival.and_then(|goal| goal.disturbance)), Row::FalsePositives]);
+    }
+    let is_current = chosen.setting.assignments.is_empty();
+    if is_current || goals.messages.is_some() || chosen.setting.interval() != current.setting.interval() {
+        rows.push(Row::Messages);
+    }
+    rows.extend(chosen.detection.failover.map(|_| Row::Failover));
+    rows
+}
+
+/// The parameters that change, or else the interval and the timeout.
+fn setting_rows(tuning: &Tuning) -> Vec<Row<'_>> {
     let [chosen, current] = [&tuning.chosen, &tuning.current].map(|candidate| &candidate.setting.scenario);
-    let changes =
-        |one: &Parameter| chosen.parameters_unlike(current).any(|(changed, _)| changed.name == one.name);
-    let shown = setting.scenario.parameters.iter().filter(|one| one.role.is_some() || changes(one));
-    let values: Vec<_> = shown.map(value_of).collect::<Option<_>>().unwrap_or_default();
-    if values.is_empty() { times_of(setting) } else { values }
+    let changed: Vec<&str> = chosen.parameters_unlike(current).map(|(changed, _)| &*changed.name).collect();
+    let is_shown =
+        |one: &Parameter| if changed.is_empty() { one.role.is_some() } else { changed.contains(&&*one.name) };
+    let shown = chosen.parameters.iter().enumerate().filter(|(_, one)| is_shown(one));
+    let rows = shown.map(|(position, one)| one.value.map(|_| Row::Parameter(position, &one.name)));
+    rows.collect::<Option<Vec<_>>>()
+        .filter(|rows| !rows.is_empty())
+        .unwrap_or(vec![Row::Interval, Row::Timeout])
+}
+
+impl Row<'_> {
+    fn label(self, goals: &Goals) -> String {
+        match self {
+            Row::Parameter(_, name) if name.len() > LONGEST_NAME => {
+                name.rsplit('.').next().unwrap_or(name).to_owned()
+            }
+            Row::Parameter(_, name) => name.to_owned(),
+            Row::Interval => "interval".to_owned(),
+            Row::Timeout => "timeout".to_owned(),
+            Row::Detection => format!("detection time ({})", goals.detection_or_default().label()),
+            Row::Survival(Some(kind)) => format!("survives {} of", kind.with_article()),
+            Row::Survival(None) => "survives a pause or outage".to_owned(),
+            Row::FalsePositives => "false positives".to_owned(),
+            Row::Messages => "messages".to_owned(),
+            Row::Failover => "failover time (mean)".to_owned(),
+        }
+    }
+
+    /// Only the main column has all upper limits and the bytes.
+    fn cell(self, tuning: &Tuning, candidate: &Candidate, is_main: bool) -> String {
+        let Candidate { setting, baseline, .. } = candidate;
+        match self {
+            Row::Parameter(position, _) => {
+                value_of(&setting.scenario.parameters[position]).map_or("-".to_owned(), |(_, value)| value)
+            }
+            Row::Interval => format_seconds(setting.interval().seconds()),
+            Row::Timeout => format_seconds(setting.timeout().seconds()),
+            Row::Detection => detection_cell(&tuning.goals, candidate, is_main),
+            Row::Survival(kind) => match survived(candidate, kind) {
+                f64::INFINITY => "any length".to_owned(),
+                seconds => format_seconds(seconds),
+            },
+            Row::FalsePositives => false_positives_cell(tuning, candidate, is_main),
+            Row::Messages if is_main => {
+                format!("{}/s, {}", short_number(baseline.messages_per_s), byte_rate(baseline.bytes_per_s))
+            }
+            Row::Messages => format!("{}/s", short_number(baseline.messages_per_s)),
+            Row::Failover => candidate.detection.failover.map(in_seconds).unwrap_or_default(),
+        }
+    }
+
+    /// The goal, and whether the chosen setting meets it.
+    fn judgement(self, Tuning { chosen, goals, .. }: &Tuning) -> String {
+        let judged = match self {
+            Row::Detection => {
+                let limit = goals.detection.map(|goal| format!("< {}", format_seconds(goal.limit.seconds())));
+                limit.zip(chosen.meets(GoalKind::Detection, goals))
+            }
+            Row::Survival(kind) => goals.survival.map(|goal| {
+                let seconds = goal.length.seconds();
+                (format_seconds(seconds), survived(chosen, kind) >= seconds)
+            }),
+            Row::FalsePositives => goals
+                .false_positives
+                .map(|goal| goal.to_string())
+                .zip(chosen.meets(GoalKind::FalsePositives, goals)),
+            Row::Messages => {
+                goals.messages.map(|goal| goal.to_string()).zip(chosen.meets(GoalKind::Messages, goals))
+            }
+            Row::Parameter(..) | Row::Interval | Row::Timeout | Row::Failover => None,
+        };
+        judged.map_or(String::new(), |(goal, is_met)| {
+            format!("{goal}: {}", if is_met { "met" } else { "not met" })
+        })
+    }
+}
+
+fn survived(candidate: &Candidate, kind: Option<Disturbance>) -> f64 {
+    let survival = candidate.risks.survival;
+    kind.map_or(survival.pause.min(survival.outage), |kind| survival.of(Some(kind)))
 }
 
 /// The name of a parameter, and its value as the system writes it.
@@ -55,6 +171,28 @@ pub(super) fn value_of(parameter: &Parameter) -> Option<(String, String)> {
 pub(super) fn times_of(setting: &Setting) -> Vec<(String, String)> {
     let own = [("interval", setting.interval()), ("timeout", setting.timeout())];
     own.map(|(name, span)| (name.to_owned(), format_seconds(span.seconds()))).to_vec()
+}
+
+/// Long times are in seconds, like the goal.
+fn in_seconds(time: f64) -> String {
+    match time {
+        100.0..f64::INFINITY => format!("{} s", short_number(time)),
+        _ => short_duration(time),
+    }
+}
+
+/// Without `has_limit`, an upper limit is only shown if the estimate would seem to meet a goal that is missed.
+fn detection_cell(goals: &Goals, candidate: &Candidate, has_limit: bool) -> String {
+    let (time, limit) = (candidate.detection.time, goals.detection_or_default().limit.seconds());
+    // More digits show on which side of the goal a time is.
+    let duration = |time: f64| {
+        if in_seconds(time) == in_seconds(limit) { format_seconds(time) } else { in_seconds(time) }
+    };
+    match [time.value, time.high].map(duration) {
+        [value, high] if value == high || !(has_limit || (time.value..=time.high).contains(&limit)) => value,
+        [value, _] if time.high.is_infinite() => format!("{value} or more"),
+        [value, high] => format!("{value}, at most {high}"),
+    }
 }
 
 /// A rate in the unit of the goal: `0.25/month`.
@@ -69,68 +207,21 @@ pub(super) fn rate_text(goals: &Goals, rate: f64) -> String {
     }
 }
 
-/// Without `all_limits`, an upper limit is only shown if the estimate would seem to meet a goal that is missed.
-fn cells(tuning @ Tuning { goals, .. }: &Tuning, candidate: &Candidate, all_limits: bool) -> Vec<String> {
-    let (time, rate, traffic) =
-        (candidate.detection.time, candidate.false_positives(goals), candidate.baseline);
-    let limit = goals.detection_or_default().limit.seconds();
-    // Long times are in seconds, like the goal. More digits show on which side of it a time is.
-    let short = |time: f64| match time {
-        100.0..f64::INFINITY => format!("{} s", short_number(time)),
-        _ => short_duration(time),
-    };
-    let duration = |time: f64| if short(time) == short(limit) { format_seconds(time) } else { short(time) };
-    let detection = match [time.value, time.high].map(duration) {
-        [value, high] if value == high || !(all_limits || (time.value..=time.high).contains(&limit)) => value,
-        [value, _] if time.high.is_infinite() => format!("{value} or more"),
-        [value, high] => format!("{value}, at most {high}"),
-    };
+/// The same as for the detection time.
+fn false_positives_cell(tuning: &Tuning, candidate: &Candidate, has_limit: bool) -> String {
+    let goals = &tuning.goals;
+    let rate = candidate.false_positives(goals);
     let decides = (rate.value..=rate.high).contains(&goals.rate_or_default().limit);
-    let false_positives = match [rate.value, rate.high].map(|rate| rate_text(goals, rate)) {
+    match [rate.value, rate.high].map(|rate| rate_text(goals, rate)) {
         // Nodes that are out of service have no false positives.
         _ if !candidate.baseline.works() && rate.value == 0.0 => "unknown".to_owned(),
         [value, high] if value == high => value,
         [value, high] if is_only_limit(rate) && (decides || rate.low == 0.0) || value.starts_with('<') => {
             format!("at most {high}")
         }
-        [value, high] if all_limits || decides => {
+        [value, high] if has_limit || decides => {
             format!("{value}, at most {}", high.split('/').next().unwrap_or_default())
         }
         [value, _] => value,
-    };
-    let survival = candidate.risks.survival;
-    let [pause, outage] = [survival.pause, survival.outage]
-        .map(|seconds| if seconds.is_finite() { format_seconds(seconds) } else { "any length".to_owned() });
-    let mut messages = format!("{}/s", short_number(traffic.messages_per_s));
-    if all_limits {
-        messages += &format!(", {}", byte_rate(traffic.bytes_per_s));
     }
-    let values = values_of(tuning, candidate).into_iter().map(|(_, value)| value);
-    let failover = candidate.detection.failover.map(short);
-    values.chain([detection, pause, outage, false_positives, messages]).chain(failover).collect()
-}
-
-fn judgements(tuning @ Tuning { chosen: candidate, goals, .. }: &Tuning) -> Vec<String> {
-    let judged = |goal: Option<String>, is_met: Option<bool>| match goal.zip(is_met) {
-        Some((goal, is_met)) => format!("{goal}: {}", if is_met { "met" } else { "not met" }),
-        None => String::new(),
-    };
-    let survived = |seconds: f64| {
-        let goal = goals.survival.map(|span| span.seconds());
-        judged(goal.map(format_seconds), goal.map(|goal| seconds >= goal))
-    };
-    let limit = goals.detection.map(|goal| format!("< {}", format_seconds(goal.limit.seconds())));
-    let mut cells = vec![String::new(); values_of(tuning, candidate).len()];
-    cells.extend([
-        judged(limit, candidate.meets(GoalKind::Detection, goals)),
-        survived(candidate.risks.survival.pause),
-        survived(candidate.risks.survival.outage),
-        judged(
-            goals.false_positives.map(|goal| goal.to_string()),
-            candidate.meets(GoalKind::FalsePositives, goals),
-        ),
-        judged(goals.messages.map(|goal| goal.to_string()), candidate.meets(GoalKind::Messages, goals)),
-    ]);
-    cells.extend(candidate.detection.failover.map(|_| String::new()));
-    cells
 }

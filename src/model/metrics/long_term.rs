@@ -47,17 +47,47 @@ pub struct RateCause {
     pub share: f64,
 }
 
+/// A fault that a living node should survive.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Disturbance {
+    /// The application does no work, but the process runs.
+    Stall,
+    /// The whole process is paused.
+    Pause,
+    /// The node is cut off from all others.
+    Outage,
+}
+
+impl Disturbance {
+    pub(crate) const ALL: [Disturbance; 3] = [Disturbance::Stall, Disturbance::Pause, Disturbance::Outage];
+
+    /// What a sentence calls it.
+    pub(crate) fn with_article(self) -> &'static str {
+        match self {
+            Disturbance::Stall => "a stall",
+            Disturbance::Pause => "a pause",
+            Disturbance::Outage => "an outage",
+        }
+    }
+}
+
 /// The longest faults of one node that cause no false positive, in seconds. They are infinite if no length does.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Survival {
+    pub stall: f64,
     pub pause: f64,
     pub outage: f64,
 }
 
 impl Survival {
-    /// What is survived of both kinds.
-    pub(crate) fn shorter(self) -> f64 {
-        self.pause.min(self.outage)
+    /// What is survived of one kind, or else of all.
+    pub(crate) fn of(self, disturbance: Option<Disturbance>) -> f64 {
+        match disturbance {
+            Some(Disturbance::Stall) => self.stall,
+            Some(Disturbance::Pause) => self.pause,
+            Some(Disturbance::Outage) => self.outage,
+            None => self.stall.min(self.pause).min(self.outage),
+        }
     }
 }
 

@@ -124,6 +124,9 @@ def tune(
     The column `setting` names the rows, such as "recommendation" and "current". If no setting meets all goals, there
     is no recommendation, and `missed_goal` is true. `changes` are the settings that you have.
 
+    `survive` is a duration, or names the fault: "stall 7m" of the application, "pause 30s" of the whole process, or
+    "outage 10s" of the network. If a stall needs another setting than the others, that is the row "for_stall".
+
     `keep` names settings that must not change. `over` limits the search: {"topology.interval": "1s..5s"}.
     """
     arguments = command("tune", [scenario], changes, options, Options)
