@@ -15,7 +15,7 @@ use crate::base::statistics::Estimate;
 use crate::base::units::numbers::{counted, format_seconds, percent, short_duration};
 use crate::model::faults::Failure;
 use crate::model::metrics::{Disturbance, Statistic};
-use table::{comparison, rate_text, times_of, value_of};
+use table::{comparison, rate_text, times_of};
 
 /// The result of a search.
 pub(crate) fn tuning_report(tuning: &Tuning) -> Report {
@@ -214,8 +214,7 @@ fn goals_text(Tuning { goals, .. }: &Tuning, kinds: &[GoalKind]) -> String {
 fn changes_text(tuning: &Tuning, candidate: &Candidate) -> String {
     let (before, after) = (&tuning.current.setting, &candidate.setting);
     let changed = after.scenario.parameters_unlike(&before.scenario);
-    let values = changed.filter_map(|(parameter, _)| value_of(parameter));
-    let mut texts: Vec<String> = values.map(|(name, value)| format!("{name}={value}")).collect();
+    let mut texts: Vec<String> = changed.filter_map(|(parameter, _)| parameter.assignment()).collect();
     if texts.is_empty() {
         // The change is not in a parameter of the system.
         let in_words = |setting| {

@@ -4,6 +4,7 @@
 mod alarm;
 mod crash;
 mod event_lines;
+mod parameters;
 mod remedies;
 mod repetitions;
 mod wrong_opinion;
@@ -179,7 +180,7 @@ impl<'a> Incident<'a> {
     }
 
     /// Whether the wrong opinion did not happen in another run with this outcome.
-    fn is_prevented_in(&self, outcome: &Outcome) -> bool {
+    pub(crate) fn is_prevented_in(&self, outcome: &Outcome) -> bool {
         let IncidentKind::WrongOpinion(wrong_opinion) = self.kind else { return true };
         let known = outcome.wrong_opinions.len() < MAX_WRONG_OPINIONS
             || outcome.wrong_opinions.last().is_some_and(|last| last.start > wrong_opinion.end);

@@ -3,6 +3,7 @@
 use super::{ScenarioInput, Session};
 use crate::analysis::cost::RunCost;
 use crate::analysis::single_run::run_in_detail;
+use crate::analysis::tuning::{Setting, Settings};
 use crate::answers::formats::Report;
 use crate::answers::{Clock, Incident, IncidentKind};
 use crate::base::error::Error;
@@ -38,19 +39,36 @@ pub(super) fn why(
     let events = simulate(Some(incident.event_filter()))?.event_log;
 
     let is_expensive = RunCost::of(scenario).events > MAX_EVENTS_TO_TRY;
-    let helps = |setting: &str, is_better: &dyn Fn(&Outcome) -> bool| {
+    let is_better_with = |changes: &[String], is_better: &dyn Fn(&Outcome) -> bool| {
         // Settings that are invalid for this scenario are not suggested.
-        let Ok(scenario) = &read_with(input, setting) else { return false };
+        let Ok(scenario) = &read_with(input, changes) else { return false };
         is_expensive
             || run_in_detail(scenario, run, None, &control).is_some_and(|other| is_better(&other.outcome))
     };
-    let explanation = incident.explain(&events, &helps);
+    // Users of a real system can only change its parameters.
+    let has_parameters = scenario.parameters.iter().any(|one| one.role.is_some() && one.value.is_some());
+    let uses_parameters = has_parameters && !is_expensive;
+    let helps = |setting: &str, is_better: &dyn Fn(&Outcome) -> bool| {
+        !uses_parameters && is_better_with(&[setting.to_owned()], is_better)
+    };
+    let mut explanation = incident.explain(&events, &helps);
+    match kind {
+        IncidentKind::WrongOpinion(_) if uses_parameters => {
+            let settings = Settings::of(input.document()?, input.input_files())?;
+            let prevents = |setting: &Setting| {
+                is_better_with(&setting.assignments, &|outcome| incident.is_prevented_in(outcome))
+            };
+            explanation.add_remedy(scenario, settings.first_that_helps(prevents).as_ref());
+        }
+        IncidentKind::Crash(_) if has_parameters => explanation.add_names_of_timing(scenario),
+        _ => (),
+    }
     if control.must_stop() { Err(Error::interrupted()) } else { Ok(explanation.to_report()) }
 }
 
-fn read_with(input: &ScenarioInput, setting: &str) -> Result<Scenario, Error> {
+fn read_with(input: &ScenarioInput, changes: &[String]) -> Result<Scenario, Error> {
     let mut document = input.document()?;
-    document.set(setting)?;
+    changes.iter().try_for_each(|change| document.set(change))?;
     Scenario::read(&document, input.input_files())
 }
 

@@ -163,7 +163,8 @@ impl Settings {
     /// For each parameter with this role, the settings in which only that parameter changes. With `--over`, there are none.
     pub(super) fn single_parameters(&self, role: Option<ParameterRole>) -> Vec<Settings> {
         let may_change = |one: &&Parameter| {
-            let is_kept = self.kept.contains(&one.name) || role.is_some() && self.intervals.values.is_empty();
+            let is_kept = self.kept.contains(&one.name)
+                || role == Some(ParameterRole::Interval) && self.intervals.values.is_empty();
             one.role == role
                 && one.value.is_some()
                 && !is_kept
@@ -190,6 +191,22 @@ impl Settings {
         self.single_parameters(None).iter().find_map(|alone| {
             let mut settings = alone.with_interval(None);
             settings.find(|setting| setting.is_round && limit(&setting.scenario) >= Some(length))
+        })
+    }
+
+    /// The smallest change of one parameter of a real system that `helps`. Only round values count that make the system
+    /// wait longer, and the timeout comes first.
+    pub(crate) fn first_that_helps(&self, helps: impl Fn(&Setting) -> bool) -> Option<Setting> {
+        let waits =
+            |scenario: &Scenario| (scenario.time_scale().longest_timeout, scenario.stall_noticed_after());
+        let current = waits(&self.current);
+        let all =
+            [self.single_parameters(Some(ParameterRole::Timeout)), self.single_parameters(None)].concat();
+        all.iter().find_map(|alone| {
+            let mut longer: Vec<Setting> = alone.with_interval(None).collect();
+            longer.retain(|one| one.is_round && waits(&one.scenario) > current);
+            longer.last().filter(|longest| helps(longest))?;
+            Some(longer.swap_remove(longer[..longer.len() - 1].partition_point(|setting| !helps(setting))))
         })
     }
 

@@ -113,7 +113,8 @@ impl Row<'_> {
         let Candidate { setting, baseline, .. } = candidate;
         match self {
             Row::Parameter(position, _) => {
-                value_of(&setting.scenario.parameters[position]).map_or("-".to_owned(), |(_, value)| value)
+                let parameter = &setting.scenario.parameters[position];
+                parameter.value.map_or("-".to_owned(), |value| parameter.format(value))
             }
             Row::Interval => format_seconds(setting.interval().seconds()),
             Row::Timeout => format_seconds(setting.timeout().seconds()),
@@ -160,11 +161,6 @@ impl Row<'_> {
 fn survived(candidate: &Candidate, kind: Option<Disturbance>) -> f64 {
     let survival = candidate.risks.survival;
     kind.map_or(survival.pause.min(survival.outage), |kind| survival.of(Some(kind)))
-}
-
-/// The name of a parameter, and its value as the system writes it.
-pub(super) fn value_of(parameter: &Parameter) -> Option<(String, String)> {
-    Some((parameter.name.clone(), parameter.format(parameter.value?)))
 }
 
 /// The interval and the timeout, with the names that hbsim gives them.

@@ -394,6 +394,17 @@ impl WrongOpinionExplanation<'_, '_> {
     }
 
     fn pause(&self) -> String {
+        let (context, now) = (self.context, self.wrong_opinion.start);
+        let stall = context.last_fault(Some(context.subject), now, FaultEffect::stalls_application);
+        if let Some((stall, limit)) = stall.zip(context.scenario.topology_properties().stall_limit)
+            && (stall.from + limit..=stall.until).contains(&now)
+        {
+            let duration = duration_text(context.clock, Some(stall));
+            return format!(
+                "The application of {} stalled{duration}. So the node left after {limit}.",
+                self.subject
+            );
+        }
         let pause = self.last_pause(self.context.subject);
         format!(
             "{} could not send, because it was paused{}.",

@@ -144,6 +144,11 @@ impl Parameter {
         precise_number(value) + self.written_unit()
     }
 
+    /// Its name and its value: `session.timeout.ms=45000`.
+    pub(crate) fn assignment(&self) -> Option<String> {
+        Some(format!("{}={}", self.name, self.format(self.value?)))
+    }
+
     /// The unit after the number in its line, if there is one.
     fn written_unit(&self) -> &str {
         let rest = self.line.0.split_once("{}").map_or("", |(_, rest)| rest);

@@ -1,0 +1,35 @@
+//! Says what to change in the names of a real system.
+
+use super::IncidentReport;
+use crate::analysis::tuning::Setting;
+use crate::answers::setup::list_text;
+use crate::model::scenario::{Parameter, ParameterRole, Scenario};
+
+impl IncidentReport {
+    /// Adds the change of parameters that prevents the wrong opinion, or says that there is none.
+    pub(crate) fn add_remedy(&mut self, scenario: &Scenario, remedy: Option<&Setting>) {
+        let Some(Setting { scenario: changed, .. }) = remedy else {
+            return self
+                .explanation
+                .push("No single setting of this system would have prevented it.".to_owned());
+        };
+        let parameters = || changed.parameters_unlike(scenario).map(|(parameter, _)| parameter);
+        let values: Vec<String> = parameters().filter_map(Parameter::assignment).collect();
+        let names = list_text(&Vec::from_iter(values.iter().map(String::as_str)));
+        self.explanation.push(format!("{names} would have prevented it in this run."));
+        self.explanation.extend(changed.traps().iter().map(|trap| format!("Warning: {trap}.")));
+        let quoted = |value: &String| if value.contains(' ') { format!("'{value}'") } else { value.clone() };
+        self.settings = vec![values.iter().map(quoted).collect::<Vec<_>>().join(" --set ")];
+        self.lines_to_paste = changed.lines_of(parameters());
+    }
+
+    /// Names the parameters that the explanation of a crash calls the interval and the timeout.
+    pub(crate) fn add_names_of_timing(&mut self, scenario: &Scenario) {
+        let text = |one: &Parameter| {
+            let role = if one.role? == ParameterRole::Interval { "interval" } else { "timeout" };
+            Some(format!("{} sets the {role}", one.assignment()?))
+        };
+        let texts: Vec<String> = scenario.parameters.iter().filter_map(text).collect();
+        self.explanation.push(format!("In this system, {}.", texts.join(", and ")));
+    }
+}
