@@ -39,6 +39,7 @@ pub(crate) use compare::{comparison_report, differences_table};
 pub(crate) use conditions::{RateChange, conditions_notes};
 pub(crate) use expectations::check_expectation;
 pub(crate) use explain::Explanation;
+pub(crate) use long_term::RateBasis;
 pub use metric_columns::Summary;
 pub(crate) use metric_columns::{CsvColumns, write_runs_csv};
 pub(crate) use portable_scenario::write_scenario;

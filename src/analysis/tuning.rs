@@ -14,6 +14,6 @@ mod tests;
 
 pub(crate) use assessment::{Candidate, Evaluator, Risks};
 pub use goals::{DetectionGoal, FalsePositivesGoal, MessagesGoal, SurvivalGoal};
-pub(crate) use goals::{GoalKind, Goals};
+pub(crate) use goals::{GoalKind, Goals, Margin};
 pub(crate) use search::{Advice, Tuning, tune};
 pub(crate) use settings::{Setting, Settings};

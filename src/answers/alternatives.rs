@@ -6,7 +6,7 @@ mod tables;
 
 use super::Summary;
 use super::charts::{differ, number_axis, plotted_value, time_axis};
-use super::long_term::{ESTIMATED, how_often_text, shown_estimate};
+use super::long_term::{ESTIMATED, RateBasis, shown_estimate};
 use super::pareto::pareto_front;
 use super::setup::{list_text, range_text};
 use crate::answers::formats::chart::{AxisUnit, NumberAxis};
@@ -63,7 +63,7 @@ const SUMS_PER_RUN: [Metric; 6] = [
 #[derive(Clone)]
 pub(super) struct MainMetrics {
     replications: u32,
-    has_estimated_faults: bool,
+    rate_basis: RateBasis,
     has_too_short_timeout: bool,
     pub(super) is_overloaded: bool,
     estimates: Vec<(Metric, Estimate)>,
@@ -76,7 +76,7 @@ impl MainMetrics {
             |metric| Some((metric, summary.estimate(metric)?.scaled(1.0 / f64::from(summary.replications))));
         MainMetrics {
             replications: summary.replications,
-            has_estimated_faults: summary.has_estimated_faults,
+            rate_basis: summary.rate_basis,
             has_too_short_timeout: summary.has_too_short_timeout,
             is_overloaded: summary.is_overloaded,
             estimates: shown.into_iter().chain(SUMS_PER_RUN.map(per_run)).flatten().collect(),
@@ -220,8 +220,11 @@ impl Alternatives<'_> {
         }
         let too_short = (!too_short.is_empty())
             .then(|| format!("The timeout is too short for the interval ({}).", self.names(&too_short)));
-        let estimated =
-            self.all.iter().any(|one| one.metrics.has_estimated_faults).then(|| ESTIMATED.to_owned());
+        let estimated = self
+            .all
+            .iter()
+            .any(|one| one.metrics.rate_basis == RateBasis::Estimated)
+            .then(|| ESTIMATED.to_owned());
         if let Some(trade_off) = self.trade_off_sentences(&usable).filter(|_| self.noun == "setting") {
             let sentences =
                 [Some(trade_off), problems, undetected, too_short, estimated].into_iter().flatten();
@@ -265,7 +268,10 @@ impl Alternatives<'_> {
                 Metric::FalsePositivesPerMonth => {
                     format!(
                         "the cluster has one {}",
-                        how_often_text(Bounds::from(Some(wrong)).times(1.0 / 30.0))
+                        self.all[index]
+                            .metrics
+                            .rate_basis
+                            .how_often(Bounds::from(Some(wrong)).times(1.0 / 30.0))
                     )
                 }
                 _ if wrong.value == 0.0 => "none was seen".to_owned(),
@@ -324,7 +330,8 @@ impl Alternatives<'_> {
             let rates = members.iter().map(|index| Bounds::from(self.estimate(*index, PER_MONTH)));
             let rate =
                 rates.filter(|rate| rate.value == value).max_by(|one, other| one.high.total_cmp(&other.high));
-            rate.map(|rate| (how_often_text(rate.times(1.0 / 30.0)), members))
+            let basis = self.all[*members.first()?].metrics.rate_basis;
+            rate.map(|rate| (basis.how_often(rate.times(1.0 / 30.0)), members))
         });
         let ((low, lowest), (high, highest)) = (low?, high?);
         Some(match lowest == highest {

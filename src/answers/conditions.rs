@@ -1,6 +1,6 @@
 //! What conditions and changed parameters mean for a cluster. Short runs contain too few rare faults to show it.
 
-use super::long_term::how_often_text;
+use super::long_term::RateBasis;
 use crate::analysis::theory::{PredictedValue, Prediction};
 use crate::answers::formats::{Block, ReportTable};
 use crate::base::units::numbers::short_duration;
@@ -16,6 +16,7 @@ pub(crate) fn conditions_notes(scenario: &Scenario) -> impl Iterator<Item = Bloc
 pub(crate) struct RateChange {
     /// The name of the conditions.
     pub conditions: String,
+    pub basis: RateBasis,
     /// With the defaults, and with the changed parameters.
     pub rates: [LongTermRate; 2],
 }
@@ -29,8 +30,8 @@ pub(super) fn before_and_after(scenario: &Scenario, changes: &[RateChange]) -> O
     let times = detection(&scenario.with_default_parameters().ok()?).zip(detection(scenario));
     let mut rows =
         Vec::from_iter(times.map(|(before, after)| vec!["mean detection time".to_owned(), before, after]));
-    for RateChange { conditions, rates } in changes {
-        let [before, after] = rates.each_ref().map(|rate| how_often_text(rate.in_days(1.0)));
+    for RateChange { conditions, basis, rates } in changes {
+        let [before, after] = rates.each_ref().map(|rate| basis.how_often(rate.in_days(1.0)));
         rows.push(vec![format!("false positives in {conditions}"), before, after]);
     }
     (!rows.is_empty())

@@ -1,5 +1,6 @@
 //! The rows of `summary.csv` and `runs.csv`.
 
+use super::long_term::RateBasis;
 use std::io;
 
 use crate::analysis::theory::{self, wrong_opinions_per_pair_day};
@@ -25,7 +26,7 @@ pub struct Summary {
     /// The calculated number of wrong opinions per pair and day, if there is a formula. It does not depend on the simulation.
     pub(crate) calculated: Option<f64>,
     /// Whether the rates of its faults are estimates.
-    pub(crate) has_estimated_faults: bool,
+    pub(crate) rate_basis: RateBasis,
     /// Whether living nodes are declared dead between two heartbeats.
     pub(crate) has_too_short_timeout: bool,
     /// Whether some node gets more messages than it can handle.
@@ -57,7 +58,7 @@ impl Summary {
             is_overloaded: is_overloaded(scenario, &estimates),
             estimates,
             calculated: wrong_opinions_per_pair_day(scenario),
-            has_estimated_faults: scenario.has_estimated_faults(),
+            rate_basis: RateBasis::of(scenario),
             has_too_short_timeout: scenario.has_too_short_timeout(),
             digest,
         }

@@ -65,7 +65,12 @@ impl RunReport<'_> {
         let (question, chart) = (self.question(), self.main_chart(timeline));
         let details = if with_details { self.details(timeline, chart.as_ref()) } else { Vec::new() };
         let mut overview = vec![Block::Facts(self.facts())];
-        overview.extend(self.long_term().as_ref().and_then(at_once_sentence).map(Block::Paragraph));
+        overview.extend(
+            self.long_term()
+                .as_ref()
+                .and_then(|rate| at_once_sentence(self.scenario, rate))
+                .map(Block::Paragraph),
+        );
         overview.extend(conditions_notes(self.scenario));
         if !self.scenario.changed_parameters().is_empty() {
             overview.extend(before_and_after(self.scenario, self.rate_changes));

@@ -6,7 +6,7 @@ mod table;
 pub(crate) use data::write_tuning;
 
 use super::charts::{error_bar, number_axis};
-use super::long_term::{at_once_sentence, causes_sentence, caveats, rate_sentence};
+use super::long_term::{ESTIMATED, RateBasis, at_once_sentence, causes_sentence, caveats, rate_sentence};
 use super::setup::{evidence_text, list_text};
 use crate::analysis::tuning::{Advice, Candidate, GoalKind, Tuning};
 use crate::answers::formats::chart::{Chart, Drawing};
@@ -14,30 +14,44 @@ use crate::answers::formats::{Block, Report, Section};
 use crate::base::statistics::Estimate;
 use crate::base::units::numbers::{counted, format_seconds, percent, short_duration};
 use crate::model::faults::Failure;
-use crate::model::metrics::{Disturbance, Statistic};
+use crate::model::metrics::{Disturbance, LongTermRate, Statistic};
+use crate::model::scenario::Scenario;
 use table::{comparison, rate_text, times_of};
+
+const HOW_TO_ADD_GOALS: &str = "For advice, add --detect 30s, --survive 10s or --false-positives 1/month.";
+/// A rate in other conditions needs a reason if it differs by this factor.
+const LARGE_DIFFERENCE: f64 = 10.0;
 
 /// The result of a search.
 pub(crate) fn tuning_report(tuning: &Tuning) -> Report {
     let scenario = &tuning.scenario;
     let mut overview = Vec::new();
-    if tuning.advice == Advice::Change {
+    if tuning.advice == Advice::Change && !lacks_settings(scenario) {
         overview.push(Block::Code(lines_of_advice(tuning).join("\n")));
     }
     overview.push(Block::Table(comparison(tuning)));
-    let paragraphs = if tuning.meets_goals() { remarks(tuning) } else { options(tuning) };
-    overview.extend(paragraphs.into_iter().filter(|text| !text.is_empty()).map(Block::Paragraph));
+    let mut sentences = if tuning.meets_goals() { remarks(tuning) } else { options(tuning) };
+    sentences.retain(|text| !text.is_empty());
+    overview.extend((!sentences.is_empty()).then(|| Block::Paragraph(sentences.join(" "))));
     overview.extend(
         scenario.conditions.iter().flat_map(|conditions| &conditions.notes).cloned().map(Block::Note),
     );
     let nodes = counted(scenario.cluster().members.into(), "node");
+    // The headline has named the evidence if it is the reason for a margin.
+    let evidence = if margin_sentence(tuning).is_some() && !scenario.is_measured() {
+        String::new()
+    } else {
+        evidence_text(scenario)
+    };
     Report {
         title: scenario.name.clone(),
         question: "Are the interval and the timeout good?".to_owned(),
         answer: answer(tuning),
-        setup: format!("Scenario {} with {nodes}.{}", scenario.name, evidence_text(scenario)),
+        setup: format!("Scenario {} with {nodes}.{evidence}", scenario.name),
         overview,
         details: vec![Section::new("Causes of false positives", chart(tuning).map(Block::Chart))],
+        // The playground has fields for the goals, and shows no footer.
+        footer: Vec::from_iter((tuning.goals.count() == 0).then(|| HOW_TO_ADD_GOALS.to_owned())),
         missed_goal: !tuning.meets_goals(),
         data: data::table(tuning),
         ..Report::default()
@@ -87,27 +101,51 @@ fn answer(tuning: &Tuning) -> String {
         Some(sentence) if tuning.meets_goals() => sentences.insert(0, sentence),
         sentence => sentences.extend(sentence.or_else(|| unnoticed_stall_sentence(tuning))),
     }
-    let lacks_margin =
-        goals.detection.is_some_and(|goal| chosen.detection.time.high >= goal.limit_with_margin());
-    if tuning.advice == Advice::Change && lacks_margin {
-        sentences.push("It leaves less than 5 % of the detection goal as a margin.".to_owned());
-    }
+    sentences.extend(margin_sentence(tuning));
     if tuning.advice != Advice::NoSetting {
         sentences
             .extend(chosen.setting.known_problems().iter().map(|warning| format!("Warning: {warning}.")));
     }
     sentences.extend(scenario.notes_on_ignored_settings().map(|note| note + "."));
-    if tuning.advice != Advice::Keep
-        && goals.count() > 0
-        && !scenario.evidence.is_empty()
-        && scenario.parameters.is_empty()
-    {
+    if tuning.advice != Advice::Keep && goals.count() > 0 && lacks_settings(scenario) {
         sentences.push("The real system has no settings for these values.".to_owned());
     }
     if tuning.meets_goals() || missed.contains(&GoalKind::FalsePositives) {
         sentences.extend(caveats(scenario, "This answer", scenario.one_off_faults()));
     }
+    // The detection time and what is survived need no estimates.
+    sentences.retain(|sentence| sentence != ESTIMATED || is_about_rates(tuning));
     sentences.join(" ")
+}
+
+fn is_about_rates(Tuning { goals, .. }: &Tuning) -> bool {
+    goals.count() == 0 || goals.false_positives.is_some()
+}
+
+/// Whether it is a real system in which users can change nothing.
+fn lacks_settings(scenario: &Scenario) -> bool {
+    !scenario.evidence.is_empty() && scenario.parameters.is_empty()
+}
+
+/// Says why the margin is large, or that a setting lacks it.
+fn margin_sentence(tuning: &Tuning) -> Option<String> {
+    let Tuning { chosen, goals, scenario, .. } = tuning;
+    if !tuning.meets_goals() || goals.detection.is_none() && goals.survival.is_none() {
+        return None;
+    }
+    let (margin, is_changed) = (percent(goals.margin.share()), tuning.advice == Advice::Change);
+    let reason = match scenario.evidence.as_str() {
+        "" => "the scenario is not checked against a real system".to_owned(),
+        evidence => format!("the preset is {evidence}"),
+    };
+    match (chosen.has_margin(goals), scenario.is_measured()) {
+        (true, true) => None,
+        (false, true) => {
+            is_changed.then(|| format!("It leaves less than {margin} of the detection goal as a margin."))
+        }
+        (true, false) => is_changed.then(|| format!("It has a margin of {margin}, because {reason}.")),
+        (false, false) => Some(format!("The margin is below {margin}, although {reason}.")),
+    }
 }
 
 /// The setting for a stall, if it is not the chosen one.
@@ -261,42 +299,49 @@ fn lines_to_paste(tuning: &Tuning, candidate: &Candidate) -> Vec<String> {
     lines.into_iter().chain(others.map(option)).collect()
 }
 
-/// Where the false positives of the chosen setting come from.
+/// Where the false positives of the chosen setting come from, if the question is about them.
 fn causes_paragraph(tuning: &Tuning) -> String {
-    let rate = &tuning.chosen.risks.false_positives;
+    let (scenario, rate) = (&tuning.scenario, &tuning.chosen.risks.false_positives);
     // A review has named them in its answer.
-    let causes = causes_sentence(rate, " of false positives").filter(|_| tuning.goals.count() > 0);
-    causes.into_iter().chain(at_once_sentence(rate)).collect::<Vec<_>>().join(" ")
+    let causes = causes_sentence(scenario, rate, " of false positives")
+        .filter(|_| tuning.goals.false_positives.is_some());
+    let at_once = at_once_sentence(scenario, rate).filter(|_| is_about_rates(tuning));
+    causes.into_iter().chain(at_once).collect::<Vec<_>>().join(" ")
 }
 
 /// What to know about a setting that meets the goals.
 fn remarks(tuning: &Tuning) -> Vec<String> {
-    let goals = &tuning.goals;
-    let factor = goals.rate_or_default().unit_factor(tuning.scenario.cluster().members);
-    let elsewhere =
-        tuning.elsewhere.iter().map(|(name, rate)| format!("{name} {}", rate_text(goals, rate * factor)));
-    let mut paragraphs = vec![causes_paragraph(tuning)];
-    if tuning.scenario.topology_properties().relays_heartbeats {
-        let text = "Nodes choose their partners at random. So a few of 100 faults can cause a false positive, even if \
-                    they are shorter than what a node survives.";
-        paragraphs.push(text.to_owned());
+    let mut sentences = vec![elsewhere_sentence(tuning), causes_paragraph(tuning)];
+    let shows_survival = tuning.goals.count() == 0 || tuning.goals.survival.is_some();
+    if tuning.scenario.topology_properties().relays_heartbeats && shows_survival {
+        sentences
+            .push("Nodes choose partners at random, so a few of 100 shorter faults do harm, too.".to_owned());
     }
-    if !tuning.elsewhere.is_empty() {
-        let without = if tuning.scenario.has_own_network() {
-            " and without the scenario's own latency and packet loss"
-        } else {
-            ""
+    sentences
+}
+
+/// How much the rate depends on the conditions, with the reason for each large difference.
+fn elsewhere_sentence(tuning: &Tuning) -> String {
+    let Tuning { chosen, goals, scenario, elsewhere, .. } = tuning;
+    let own = &chosen.risks.false_positives;
+    let (factor, lowest) =
+        (goals.rate_or_default().unit_factor(own.members), RateBasis::of(scenario).lowest_per_day());
+    let per_day = |rate: &LongTermRate| rate.in_days(1.0).value.max(lowest);
+    let main_cause =
+        |rate: &LongTermRate| rate.causes.first().map_or(String::new(), |cause| cause.name.clone());
+    let text = |(name, rate): &(&str, LongTermRate)| {
+        let reason = match per_day(rate) / per_day(own) {
+            ratio if ratio >= LARGE_DIFFERENCE => format!(" ({})", main_cause(rate)),
+            ratio if ratio <= 1.0 / LARGE_DIFFERENCE => format!(" (no harm from {})", main_cause(own)),
+            _ => String::new(),
         };
-        paragraphs.push(format!(
-            "In other conditions{without}, roughly: {}.",
-            elsewhere.collect::<Vec<_>>().join(", ")
-        ));
+        format!("{name} {}{reason}", rate_text(tuning, rate.per_s.value * factor))
+    };
+    let without = if scenario.has_own_network() { ", without the scenario's own network" } else { "" };
+    match elsewhere.iter().map(text).collect::<Vec<_>>().join(", ") {
+        rates if rates.is_empty() => rates,
+        rates => format!("Estimated false positives elsewhere{without}: {rates}."),
     }
-    if goals.count() == 0 {
-        let examples = "--detect 30s, --false-positives 1/month or --survive 10s";
-        paragraphs.push(format!("For advice, add goals such as {examples}."));
-    }
-    paragraphs
 }
 
 /// Why the goals are missed, and what it would take.
@@ -307,14 +352,11 @@ fn options(tuning: &Tuning) -> Vec<String> {
         paragraphs.push(why_too_slow(tuning));
     }
     if chosen.meets(GoalKind::FalsePositives, goals) == Some(false) {
-        paragraphs.push(causes_paragraph(tuning));
+        paragraphs.extend([elsewhere_sentence(tuning), causes_paragraph(tuning)]);
         let (rate, limit) = (chosen.false_positives(goals), goals.rate_or_default().limit);
         let cause = chosen.risks.false_positives.causes.first();
         if (rate.value..=rate.high).contains(&limit) {
-            paragraphs.push(
-                "The estimate of the false positives meets the goal, but its upper limit does not."
-                    .to_owned(),
-            );
+            paragraphs.push("The false positives are too close to the goal to be sure.".to_owned());
         } else if let Some(cause) =
             cause.filter(|cause| chosen.baseline.works() && rate.high * (1.0 - cause.share) < limit)
         {
@@ -364,19 +406,21 @@ fn why_too_slow(tuning: &Tuning) -> String {
 }
 
 /// The false positives of the chosen setting by cause, if there are several.
-fn chart(Tuning { chosen, goals, .. }: &Tuning) -> Option<Chart> {
+fn chart(tuning @ Tuning { chosen, goals, scenario, .. }: &Tuning) -> Option<Chart> {
     let (rate, total) = (&chosen.risks.false_positives, chosen.false_positives(goals));
     if rate.causes.len() < 2 {
         return None;
     }
     let of_cause = |share: f64| Estimate { value: share * total.value, interval: None };
+    // An interval would leave out the error of estimated frequencies.
+    let all = if scenario.has_estimated_faults() { of_cause(1.0) } else { total.into() };
     let bars = rate.causes.iter().map(|cause| error_bar(&cause.name, "", of_cause(cause.share)));
     Some(Chart {
-        title: causes_sentence(rate, "")?.trim_end_matches('.').to_owned(),
-        summary: format!("All causes together give {}.", rate_text(goals, total.value)),
+        title: causes_sentence(scenario, rate, "")?.trim_end_matches('.').to_owned(),
+        summary: format!("All causes together give {}.", rate_text(tuning, total.value)),
         drawing: Drawing::ErrorBars {
             x: number_axis(format!("false positives per {}", goals.rate_or_default().unit())),
-            bars: bars.chain([error_bar("all causes", "", total.into())]).collect(),
+            bars: bars.chain([error_bar("all causes", "", all)]).collect(),
         },
     })
 }

@@ -10,7 +10,7 @@ use super::sweep::SweepCommand;
 use super::topologies::TopologiesCommand;
 use super::tune::TuneCommand;
 use super::{Experiment, Request, Workspace};
-use crate::analysis::tuning::Goals;
+use crate::analysis::tuning::{Goals, Margin};
 use crate::answers::formats::{DataFormat, Report};
 use crate::base::error::Error;
 
@@ -47,6 +47,7 @@ impl Job {
                     detection: *detect,
                     false_positives: *false_positives,
                     survival: *survive,
+                    margin: Margin::Large,
                     messages: *messages,
                 };
                 Command::Tune(TuneCommand::prepare(scenario, goals, keep, over)?)

@@ -7,8 +7,8 @@ use crate::analysis::sampling::{Effort, FaultSampler};
 use crate::analysis::single_run::run_in_detail;
 use crate::answers::formats::{Remark, Report};
 use crate::answers::{
-    ChartData, RateChange, RunFiles, RunReport, Summary, Timeline, check_expectation, few_runs_remark,
-    write_runs_csv, write_scenario,
+    ChartData, RateBasis, RateChange, RunFiles, RunReport, Summary, Timeline, check_expectation,
+    few_runs_remark, write_runs_csv, write_scenario,
 };
 use crate::base::config::Assignment;
 use crate::base::error::Error;
@@ -114,12 +114,17 @@ fn rate_changes(
         workspace.check_interrupted().and(rate)
     };
     if let Some(changed) = LongTermRate::of_runs(records) {
-        return Ok(vec![RateChange { conditions: own.name.clone(), rates: [sample(&defaults)?, changed] }]);
+        return Ok(vec![RateChange {
+            conditions: own.name.clone(),
+            basis: RateBasis::of(scenario),
+            rates: [sample(&defaults)?, changed],
+        }]);
     }
     // On a quiet network, every setting looks safe.
     let change_in = |name: &str| {
-        let rates = [sample(&defaults.in_conditions(name)?)?, sample(&scenario.in_conditions(name)?)?];
-        Ok(RateChange { conditions: name.to_owned(), rates })
+        let changed = scenario.in_conditions(name)?;
+        let rates = [sample(&defaults.in_conditions(name)?)?, sample(&changed)?];
+        Ok(RateChange { conditions: name.to_owned(), basis: RateBasis::of(&changed), rates })
     };
     ["zone", "busy"].into_iter().map(change_in).collect()
 }

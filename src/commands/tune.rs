@@ -3,9 +3,11 @@
 use super::{ConditionsInput, ScenarioInput, Workspace};
 use crate::analysis::runner::{Plan, RunId, Runner};
 use crate::analysis::sampling::{Effort, FaultSampler};
-use crate::analysis::tuning::{Evaluator, Goals, Risks, Settings, SurvivalGoal, Tuning, tune};
+use crate::analysis::tuning::{
+    Evaluator, GoalKind, Goals, Margin, Risks, Settings, SurvivalGoal, Tuning, tune,
+};
 use crate::answers::formats::Report;
-use crate::answers::{tuning_report, write_tuning};
+use crate::answers::{RateBasis, tuning_report, write_tuning};
 use crate::base::config::Assignment;
 use crate::base::error::Error;
 use crate::model::metrics::RunRecord;
@@ -44,6 +46,9 @@ impl TuneCommand {
         let keep = keep.collect::<Result<Vec<_>, _>>()?;
         let mut all = Settings::of(document, files)?;
         sets.iter().for_each(|set| all.follow(&set.key));
+        check_claim(&goals, &all.current)?;
+        let goals =
+            Goals { margin: if all.current.is_measured() { Margin::Small } else { goals.margin }, ..goals };
         let mut settings = all.clone();
         keep.iter().try_for_each(|key| settings.keep(key))?;
         over.iter().try_for_each(|choice| settings.restrict(choice))?;
@@ -68,7 +73,8 @@ impl TuneCommand {
     /// takes too long.
     fn add_other_conditions(&self, tuning: &mut Tuning, steps: &mut Steps<'_>) -> Result<(), Error> {
         let own = tuning.scenario.conditions.as_ref().map_or("", |conditions| &conditions.name);
-        if !tuning.meets_goals()
+        let misses_rate = tuning.chosen.meets(GoalKind::FalsePositives, &self.goals) == Some(false);
+        if !(tuning.meets_goals() || misses_rate)
             || tuning.chosen.risks.is_expensive()
             || built_in::find_conditions(own).is_none()
         {
@@ -82,10 +88,26 @@ impl TuneCommand {
             // A value of --set may only fit the scenario's own network.
             let Ok(scenario) = input.document().and_then(changed) else { continue };
             let risks = steps.risks(&scenario, Effort::VALUE_ONLY)?;
-            tuning.elsewhere.push((name, risks.false_positives.per_s.value));
+            tuning.elsewhere.push((name, risks.false_positives));
         }
         Ok(())
     }
+}
+
+/// Returns an error if a goal asks for fewer false positives than estimates can show.
+fn check_claim(goals: &Goals, scenario: &Scenario) -> Result<(), Error> {
+    let (Some(goal), basis @ RateBasis::Estimated) = (goals.false_positives, RateBasis::of(scenario)) else {
+        return Ok(());
+    };
+    if 86_400.0 * goal.limit / goal.unit_factor(scenario.cluster().members) >= basis.lowest_per_day() {
+        return Ok(());
+    }
+    let reason = format!(
+        "the goal {goal} is less than one false positive in {} years, which estimated fault frequencies cannot show",
+        basis.longest_years()
+    );
+    Err(Error::invalid(reason)
+        .with_help("use a goal of at least 0.1/year, or name the longest fault to survive"))
 }
 
 /// Simulates for the search. Each step is stored under its number, so that a search can be resumed.

@@ -363,6 +363,11 @@ impl Scenario {
         self.topology.model(self.cluster())
     }
 
+    /// Whether it was compared with the running software.
+    pub(crate) fn is_measured(&self) -> bool {
+        self.evidence.starts_with("measured against")
+    }
+
     /// How nodes are restarted after a verdict, if they are.
     pub(crate) fn restart_policy(&self) -> Option<RestartPolicy> {
         self.actions?.restart_policy()

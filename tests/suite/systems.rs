@@ -277,7 +277,7 @@ fn compare(table: &str, rows: &[Row]) {
         let Found { min, mean, half_width, max, crashes } = found;
         let line = format!(
             "{name},{},{},{known_cells},{min:.3},{mean:.3},{half_width:.3},{max:.3},{crashes}\n",
-            settings.join(" "),
+            settings.join(" ").replace(',', ";"),
             format!("{detection:?}").to_lowercase()
         );
         if !found.is_expected(known) {

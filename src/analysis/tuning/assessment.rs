@@ -115,6 +115,13 @@ impl Candidate {
         Some(is_within_limit && self.baseline.works())
     }
 
+    /// Whether it stays far enough from the goals for times.
+    pub(crate) fn has_margin(&self, goals: &Goals) -> bool {
+        let survival = goals.survival_with_margin();
+        (goals.detection.is_none() || self.detection.time.high < goals.detection_limit_with_margin())
+            && self.meets(GoalKind::Survival, &Goals { survival, ..*goals }) != Some(false)
+    }
+
     /// The goals that it is not shown to meet.
     pub(crate) fn misses(&self, goals: &Goals) -> Vec<GoalKind> {
         GoalKind::ALL.into_iter().filter(|kind| self.meets(*kind, goals) == Some(false)).collect()
@@ -162,7 +169,7 @@ impl<'a> Assessor<'a> {
 
     pub(super) fn detection(&mut self, setting: &Setting) -> Result<Detection, Error> {
         remembered(&mut self.detections, setting.assignments.clone(), || {
-            detection::simulate(self.settings, setting, &self.goals.detection_or_default(), self.evaluator)
+            detection::simulate(self.settings, setting, &self.goals, self.evaluator)
         })
     }
 

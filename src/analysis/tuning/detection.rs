@@ -2,7 +2,7 @@
 
 use super::assessment::Evaluator;
 use super::failure_experiment::{FailureExperiment, lasting_faults};
-use super::goals::DetectionGoal;
+use super::goals::{DetectionGoal, Goals};
 use super::settings::{Setting, Settings};
 use crate::analysis::theory::Prediction;
 use crate::base::error::Error;
@@ -46,9 +46,10 @@ pub(crate) struct Detection {
 pub(super) fn simulate(
     settings: &Settings,
     setting: &Setting,
-    goal: &DetectionGoal,
+    goals: &Goals,
     evaluator: &mut dyn Evaluator,
 ) -> Result<Detection, Error> {
+    let goal = &goals.detection_or_default();
     let scenario = settings.with(&setting.assignments)?;
     if has_special_crashes(&scenario) {
         let of_own = Detection::of(&evaluator.runs(scenario.clone())?, goal, Failure::Crash);
@@ -62,9 +63,9 @@ pub(super) fn simulate(
             .with(&[setting.assignments.clone(), vec![format!("cluster={{nodes={nodes}}}")]].concat())?,
         None => scenario,
     };
-    let mut detection = simulate_failures(&scenario, Failure::Crash, goal, evaluator)?;
+    let mut detection = simulate_failures(&scenario, Failure::Crash, goals, evaluator)?;
     if scenario.faults.iter().any(|fault| matches!(fault, FaultConfig::Hang(_))) {
-        let of_hangs = simulate_failures(&scenario, Failure::Hang, goal, evaluator)?;
+        let of_hangs = simulate_failures(&scenario, Failure::Hang, goals, evaluator)?;
         if of_hangs.time.high > detection.time.high {
             detection = of_hangs;
         }
@@ -78,9 +79,10 @@ pub(super) fn simulate(
 fn simulate_failures(
     scenario: &Scenario,
     failure: Failure,
-    goal: &DetectionGoal,
+    goals: &Goals,
     evaluator: &mut dyn Evaluator,
 ) -> Result<Detection, Error> {
+    let goal = &goals.detection_or_default();
     let mut simulate = |experiment: FailureExperiment| -> Result<Detection, Error> {
         Ok(Detection::of(&evaluator.runs(experiment.in_scenario(scenario))?, goal, failure))
     };
@@ -96,7 +98,7 @@ fn simulate_failures(
         detection = simulate(experiment)?;
     }
     let mut is_affordable = true;
-    while is_affordable && needs_more_crashes(detection.time, goal) {
+    while is_affordable && needs_more_crashes(detection.time, goals) {
         experiment.count *= MORE_CRASHES;
         detection = simulate(experiment)?;
         let simulated = experiment.in_scenario(scenario);
@@ -108,10 +110,12 @@ fn simulate_failures(
 }
 
 /// Whether only a wide interval keeps a setting from meeting the goal. With few crashes, the slowest one is the upper limit.
-fn needs_more_crashes(time: Bounds, goal: &DetectionGoal) -> bool {
+fn needs_more_crashes(time: Bounds, goals: &Goals) -> bool {
     let is_open = |limit: f64| time.value < limit && limit <= time.high;
     let is_wide = time.high > NARROW * time.value && time.high.is_finite();
-    is_wide && (is_open(goal.limit.seconds()) || is_open(goal.limit_with_margin()))
+    is_wide
+        && (is_open(goals.detection_or_default().limit.seconds())
+            || is_open(goals.detection_limit_with_margin()))
 }
 
 /// The maximum detection time according to theory. No simulation shows a maximum.

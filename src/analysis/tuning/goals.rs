@@ -18,6 +18,27 @@ pub(crate) struct Goals {
     pub survival: Option<SurvivalGoal>,
     /// The limit for messages.
     pub messages: Option<MessagesGoal>,
+    /// How far a recommendation should stay from the goals for times.
+    pub margin: Margin,
+}
+
+/// How much a real system may differ from its scenario.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Margin {
+    /// The scenario was compared with the running software.
+    Small,
+    /// It was not. Such scenarios detected a crash up to 11 % too soon with the defaults of their system, and 18 to 29 %
+    /// with short timeouts.
+    Large,
+}
+
+impl Margin {
+    pub(crate) fn share(self) -> f64 {
+        match self {
+            Margin::Small => 0.05,
+            Margin::Large => 0.2,
+        }
+    }
 }
 
 /// What a goal is about.
@@ -54,6 +75,17 @@ impl Goals {
             return Err(Error::invalid("--keep and --over have no effect without a goal").with_help(help));
         }
         Ok(())
+    }
+
+    /// The seconds for detection that a recommendation may use, unless only the margin meets the other goals.
+    pub(crate) fn detection_limit_with_margin(&self) -> f64 {
+        (1.0 - self.margin.share()) * self.detection_or_default().limit.seconds()
+    }
+
+    /// What a recommendation should survive. A survived length is rounded down already, which is a small margin.
+    pub(super) fn survival_with_margin(&self) -> Option<SurvivalGoal> {
+        let factor = if self.margin == Margin::Large { 1.0 + self.margin.share() } else { 1.0 };
+        self.survival.map(|goal| SurvivalGoal { length: goal.length.scaled(factor), ..goal })
     }
 
     /// Says which statistic of the detection time is shown.
@@ -148,11 +180,6 @@ impl DetectionGoal {
             return Err(format!("the limit must be greater than 0s; {example}"));
         }
         Ok(goal)
-    }
-
-    /// The seconds that a recommendation may use, unless only the last 5 % meet the other goals.
-    pub(crate) fn limit_with_margin(&self) -> f64 {
-        0.95 * self.limit.seconds()
     }
 
     /// What is limited, as the user writes it: `p99`, `majority mean`.

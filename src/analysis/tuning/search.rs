@@ -14,7 +14,7 @@ use super::goals::{GoalKind, Goals, SurvivalGoal};
 use super::settings::{Setting, Settings};
 use crate::base::error::Error;
 use crate::base::units::time::Span;
-use crate::model::metrics::Disturbance;
+use crate::model::metrics::{Disturbance, LongTermRate};
 use crate::model::scenario::{ParameterRole, Scenario, TimeScale};
 
 /// An interval is not simulated if its shortest timeout is this many times the goal for the detection time.
@@ -63,8 +63,8 @@ pub(crate) struct Tuning {
     /// Without a recommendation: a setting that has warnings or changes a value of `--keep`. It meets all goals, or at least
     /// that for the detection time.
     pub excluded: Option<Candidate>,
-    /// The false positives per second of the recommendation in other conditions, by their name.
-    pub elsewhere: Vec<(&'static str, f64)>,
+    /// The false positives of the chosen setting in other conditions, by their name.
+    pub elsewhere: Vec<(&'static str, LongTermRate)>,
 }
 
 /// What to do.
@@ -215,6 +215,14 @@ impl Search<'_> {
 
     /// Of the changes that meet all goals, the one that the rule prefers.
     fn best_change(&mut self, current: &Candidate) -> Result<Option<Setting>, Error> {
+        let with_margin = self.goals.survival_with_margin();
+        match self.with_survival_goal(with_margin, |search| search.best_change_with_stall_limit(current))? {
+            None if with_margin != self.goals.survival => self.best_change_with_stall_limit(current),
+            found => Ok(found),
+        }
+    }
+
+    fn best_change_with_stall_limit(&mut self, current: &Candidate) -> Result<Option<Setting>, Error> {
         let stops_work = self.goals.survival.filter(|goal| goal.disturbance != Some(Disturbance::Outage));
         let needed = stops_work.map(|goal| goal.length.scaled(CLEAR_FOR_PARAMETERS));
         let Some(raised) = needed.and_then(|length| self.settings.with_stall_limit(length)) else {
@@ -361,8 +369,8 @@ impl Search<'_> {
                 continue;
             }
             let best = match self.goals.detection {
-                Some(goal) if choice == Choice::Preferred => {
-                    self.longest_within(&timeouts, goal.limit_with_margin())?
+                Some(_) if choice == Choice::Preferred => {
+                    self.longest_within(&timeouts, self.goals.detection_limit_with_margin())?
                 }
                 Some(goal) => self.longest_within(&timeouts, goal.limit.seconds())?,
                 None => self.shortest_safe(&timeouts)?.or_else(|| timeouts.last().cloned()),

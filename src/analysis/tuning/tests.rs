@@ -41,7 +41,8 @@ fn search(detection: &str) -> (Advice, f64) {
     ["conditions=zone", "cluster.nodes=20"].iter().for_each(|set| document.set(set).expect("it can be set"));
     let settings = Settings::of(document, preset.input_files()).expect("it is valid");
     let detection = Some(detection.parse().expect("it is a goal"));
-    let goals = Goals { detection, false_positives: None, survival: None, messages: None };
+    let goals =
+        Goals { detection, false_positives: None, survival: None, messages: None, margin: Margin::Small };
     let mut meter = Meter::default();
     let tuning = tune(&settings, None, goals, &mut meter).expect("nothing stops it");
     (tuning.advice, meter.seconds)

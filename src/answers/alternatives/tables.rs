@@ -193,6 +193,8 @@ impl Alternative {
     /// The false positives. An alternative without a rate has their number instead.
     fn false_positives(&self, criterion: Criterion, format: fn(Estimate) -> String) -> String {
         let per_run = || self.cell(PER_RUN.metric, |count| format!("{} per run", format(count)));
-        self.metrics.estimate(criterion.metric).map_or_else(per_run, format)
+        let cell =
+            |rate| self.metrics.rate_basis.rough_cell(criterion.metric, rate).unwrap_or_else(|| format(rate));
+        self.metrics.estimate(criterion.metric).map_or_else(per_run, cell)
     }
 }

@@ -82,7 +82,7 @@ fn expectation(metric: &str, bound: &str) -> Expectation {
 
 fn check(metric: &str, bound: &str, records: &[RunRecord]) -> ExpectationResult {
     let summary = Summary {
-        has_estimated_faults: false,
+        rate_basis: crate::answers::RateBasis::Known,
         has_too_short_timeout: false,
         is_overloaded: false,
         name: "expectation".to_owned(),

@@ -33,7 +33,11 @@ impl RunReport<'_> {
             ("restarts", self.restarts_fact()),
             (
                 "false positives",
-                Some(self.long_term().as_ref().map_or_else(|| self.false_positive_fact(), rate_fact)),
+                Some(
+                    self.long_term()
+                        .as_ref()
+                        .map_or_else(|| self.false_positive_fact(), |rate| rate_fact(self.scenario, rate)),
+                ),
             ),
             (
                 "in these runs",
@@ -154,7 +158,7 @@ impl RunReport<'_> {
         };
         let watched = self.node_days();
         if count == 0.0 {
-            return format!("none in {watched}: {} per node", how_often_at_most(upper_bound(rate)));
+            return format!("none in {watched}: {} per node", how_often_at_most(upper_bound(rate), 2));
         }
         let per_node = format!(
             "{} in {watched}: {} per node-day",

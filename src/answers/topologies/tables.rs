@@ -5,7 +5,7 @@ use crate::analysis::topologies::Point;
 use crate::answers::charts::{format_estimate, value_or_limit, with_margin};
 use crate::answers::formats::{Block, DataTable, ReportTable};
 use crate::answers::setup::list_text;
-use crate::answers::{CsvColumns, Summary};
+use crate::answers::{CsvColumns, RateBasis, Summary};
 use crate::base::statistics::Estimate;
 use crate::base::units::numbers::{byte_rate, percent, precise_number, short_duration, short_number};
 use crate::engine::protocol::Authority;
@@ -29,6 +29,11 @@ fn value(point: &Point, metric: Metric, format: fn(f64) -> String) -> String {
     cell(point.estimates.get(metric), |estimate| format(estimate.value))
 }
 
+fn false_positives(point: &Point, metric: Metric, text: fn(Estimate) -> String) -> String {
+    let basis = RateBasis::of(&point.scenario);
+    cell(point.estimates.get(metric), |rate| basis.rough_cell(metric, rate).unwrap_or_else(|| text(rate)))
+}
+
 impl TopologiesReport<'_> {
     /// How fast each topology is, and what that costs.
     pub(super) fn main_tables(&self) -> Vec<Block> {
@@ -37,7 +42,7 @@ impl TopologiesReport<'_> {
             vec![
                 (*kind).to_owned(),
                 short_duration(point.timeout()),
-                cell(point.estimates.get(target.metric), |wrong| value_or_limit(wrong, short_number)),
+                false_positives(point, target.metric, |wrong| value_or_limit(wrong, short_number)),
                 cell(detection(point), |mean| with_margin(mean, short_duration)),
                 value(point, Metric::DetectionFirstMean, short_duration),
                 value(point, Metric::DetectionAllMean, short_duration),
@@ -106,7 +111,7 @@ impl TopologiesReport<'_> {
                 row.kind.to_owned(),
                 short_duration(point.timeout()),
                 cell(detection(point), |mean| with_margin(mean, short_duration)),
-                cell(point.estimates.get(target.metric), |wrong| format_estimate(wrong, short_number)),
+                false_positives(point, target.metric, |wrong| format_estimate(wrong, short_number)),
             ]
         };
         let false_positives = format!("#false positives {}\n(95 % interval)", unit_of(target));

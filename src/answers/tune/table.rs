@@ -3,15 +3,16 @@
 use super::for_stall;
 use crate::analysis::tuning::{Candidate, GoalKind, Goals, Setting, Tuning};
 use crate::answers::formats::ReportTable;
-use crate::answers::long_term::is_only_limit;
+use crate::answers::long_term::{RateBasis, is_only_limit};
 use crate::base::units::numbers::{
-    byte_rate, format_number, format_seconds, round_to_two_digits, short_duration, short_number,
+    byte_rate, format_number, format_seconds, round_to_two_digits, round_with, short_duration, short_number,
 };
 use crate::model::metrics::Disturbance;
 use crate::model::scenario::Parameter;
 
 /// Lower rates are not shown, because something else will go wrong first.
 const NEGLIGIBLE: f64 = 0.001;
+const SECONDS_PER_DAY: f64 = 86_400.0;
 /// A longer name of a parameter would make the table too wide.
 const LONGEST_NAME: usize = 28;
 
@@ -192,8 +193,18 @@ fn detection_cell(goals: &Goals, candidate: &Candidate, has_limit: bool) -> Stri
 }
 
 /// A rate in the unit of the goal: `0.25/month`.
-pub(super) fn rate_text(goals: &Goals, rate: f64) -> String {
-    let goal = goals.rate_or_default();
+pub(super) fn rate_text(Tuning { goals, scenario, .. }: &Tuning, rate: f64) -> String {
+    let (goal, basis) = (goals.rate_or_default(), RateBasis::of(scenario));
+    if basis == RateBasis::Estimated {
+        if rate < basis.lowest_per_day() * goal.unit_factor(scenario.cluster().members) / SECONDS_PER_DAY {
+            return format!("< 1 in {} years", basis.longest_years());
+        }
+        // A rate below the goal must not seem to miss it.
+        let nearest = round_with(rate, basis.digits(), f64::round);
+        let is_misleading = rate < goal.limit && nearest >= goal.limit;
+        let rounded = if is_misleading { round_with(rate, basis.digits(), f64::floor) } else { nearest };
+        return format!("{}/{}", format_number(rounded), goal.unit());
+    }
     let negligible = NEGLIGIBLE * goal.limit.min(1.0);
     // More digits show on which side of the goal a rate is.
     let rounded = Some(round_to_two_digits(rate)).filter(|rounded| *rounded != goal.limit).unwrap_or(rate);
@@ -208,10 +219,16 @@ fn false_positives_cell(tuning: &Tuning, candidate: &Candidate, has_limit: bool)
     let goals = &tuning.goals;
     let rate = candidate.false_positives(goals);
     let decides = (rate.value..=rate.high).contains(&goals.rate_or_default().limit);
-    match [rate.value, rate.high].map(|rate| rate_text(goals, rate)) {
+    match [rate.value, rate.high].map(|rate| rate_text(tuning, rate)) {
         // Nodes that are out of service have no false positives.
         _ if !candidate.baseline.works() && rate.value == 0.0 => "unknown".to_owned(),
         [value, high] if value == high => value,
+        [value, high] if tuning.scenario.has_estimated_faults() => {
+            match is_only_limit(rate) || value.starts_with('<') {
+                true => format!("< {high}"),
+                false => value,
+            }
+        }
         [value, high] if is_only_limit(rate) && (decides || rate.low == 0.0) || value.starts_with('<') => {
             format!("at most {high}")
         }

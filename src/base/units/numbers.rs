@@ -69,19 +69,34 @@ pub(crate) fn counted(count: f64, noun: &str) -> String {
 
 /// A rate in words: `3.2 times a day`, `once in 8 months`.
 pub(crate) fn how_often(per_day: f64) -> String {
-    rate_text(per_day, round_to_two_digits, round_to_two_digits)
+    how_often_with_digits(per_day, 2)
+}
+
+/// The same with this many significant digits.
+pub(crate) fn how_often_with_digits(per_day: f64, digits: i32) -> String {
+    let round = |number| round_with(number, digits, f64::round);
+    rate_text(per_day, round, round)
 }
 
 /// An upper limit of a rate in words: `less than once in 8 months`. Rounding never lowers the limit.
-pub(crate) fn how_often_at_most(per_day: f64) -> String {
-    let rounded_down = |periods: f64| {
-        let step = libm::pow(10.0, libm::log10(periods).floor() - 1.0).max(1.0);
-        (periods / step).floor() * step
-    };
-    format!("less than {}", rate_text(per_day, f64::ceil, rounded_down))
+pub(crate) fn how_often_at_most(per_day: f64, digits: i32) -> String {
+    let times = |times: f64| round_with(times.ceil(), digits, f64::ceil);
+    let periods = |periods: f64| round_with(periods.floor(), digits, f64::floor);
+    format!("less than {}", rate_text(per_day, times, periods))
 }
 
-fn rate_text(per_day: f64, round_times: fn(f64) -> f64, round_periods: fn(f64) -> f64) -> String {
+/// Rounds a number to significant digits, in the direction of `round`.
+pub(crate) fn round_with(value: f64, digits: i32, round: fn(f64) -> f64) -> f64 {
+    if !value.is_normal() {
+        return value;
+    }
+    let step = libm::exp10(libm::log10(value.abs()).floor() + 1.0 - f64::from(digits));
+    // Without the errors of floating-point arithmetic, 0.3 stays 0.3 in both directions.
+    let exact = |number: f64| format!("{number:.9e}").parse().unwrap_or(number);
+    exact(round(exact(value / step)) * step)
+}
+
+fn rate_text(per_day: f64, round_times: impl Fn(f64) -> f64, round_periods: impl Fn(f64) -> f64) -> String {
     let times = |times: f64, period: &str| match round_times(times) {
         1.0 => format!("once {period}"),
         times => format!("{} times {period}", format_number(times)),
@@ -268,9 +283,11 @@ mod tests {
             (how_often(578.0), "24 times an hour"),
             (how_often(1.01), "once a day"),
             (how_often(0.003_773), "once in 8.7 months"),
-            (how_often_at_most(0.003_773), "less than once in 8 months"),
-            (how_often_at_most(2.1), "less than 3 times a day"),
-            (how_often_at_most(1e-5), "less than once in 270 years"),
+            (how_often_at_most(0.003_773, 2), "less than once in 8 months"),
+            (how_often_at_most(2.1, 2), "less than 3 times a day"),
+            (how_often_at_most(1e-5, 2), "less than once in 270 years"),
+            (how_often_at_most(1.0 / 38.0, 1), "less than once in 30 days"),
+            (how_often_with_digits(1.0 / 6.1, 1), "once in 6 days"),
         ] {
             assert_eq!(text, expected);
         }

@@ -75,7 +75,7 @@ impl Measurements {
         }
         let mut limits = format!("The logs cannot show {}, or problems of the monitor.", missing.join(", "));
         if base.has_faults() {
-            limits += &format!(" So the faults of {} are added; --in quiet leaves them out.", base.name);
+            limits += &format!(" So the faults of {} are added; the conditions quiet have none.", base.name);
         }
         notes.push(limits);
         notes
