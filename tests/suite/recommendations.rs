@@ -187,6 +187,57 @@ fn check_upper_limits(is_checked: fn(&str) -> bool) {
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
+/// The built-in conditions with faults that last a third longer.
+fn with_longer_faults(conditions: &str) -> String {
+    let longer =
+        |word: &str| word.parse::<Span>().map_or(word.to_owned(), |span| span.scaled(4.0 / 3.0).to_string());
+    let line = |line: &str| match line.starts_with("for = ") {
+        true => line.split('"').map(longer).collect::<Vec<_>>().join("\""),
+        false => line.to_owned(),
+    };
+    conditions.lines().map(line).collect::<Vec<_>>().join("\n")
+}
+
+#[test]
+fn the_rate_of_a_timeout_just_above_a_host_update_does_not_hang_on_its_length() {
+    check_sensitivity([("kafka-consumer --set session.timeout.ms=38000".to_owned(), "zone")]);
+}
+
+#[test]
+#[ignore = "long: run by .ci/nightly"]
+fn no_rate_of_a_preset_or_a_recommendation_hangs_on_the_length_of_a_fault() {
+    let systems = built_in::all_scenarios().filter(|one| one.path.starts_with("systems/"));
+    let presets =
+        systems.flat_map(|one| ["rack", "zone", "busy", "wan"].map(|name| (one.name().to_owned(), name)));
+    let recommended = QUESTIONS.iter().filter_map(|(question, changes)| {
+        let words: Vec<&str> = question.split(' ').collect();
+        let changes: String =
+            changes.as_ref()?.split_whitespace().flat_map(|change| [" --set ", change]).collect();
+        Some((format!("{} --nodes {}{changes}", words[0], words[1]), words[2]))
+    });
+    check_sensitivity(presets.chain(recommended));
+}
+
+/// Each case has the arguments for a cluster, and its conditions.
+fn check_sensitivity(cases: impl IntoIterator<Item = (String, &'static str)>) {
+    const ONCE_IN_TEN_YEARS: f64 = 1.0 / 122.0;
+    let mut cliffs = Vec::new();
+    for (cluster, conditions) in cases {
+        let usual = built_in::find_conditions(conditions).expect("conditions").text;
+        let [usual, longer] = [usual, &with_longer_faults(usual)].map(|conditions| {
+            let command = format!("run {cluster} --in - --set faults=[] --replications 1 --format json");
+            let output = hbsim_with_input(conditions, &command.split(' ').collect::<Vec<_>>());
+            let rows: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
+            number(&rows[0]["false_positives_per_month"])
+        });
+        println!("{cluster} in {conditions}: {usual} and {longer} a month");
+        if usual.max(longer) >= ONCE_IN_TEN_YEARS && usual.max(longer) > 10.0 * usual.min(longer) {
+            cliffs.push((cluster, conditions, usual, longer));
+        }
+    }
+    assert!(cliffs.is_empty(), "{cliffs:#?}");
+}
+
 /// The built-in conditions with faults that are so much more frequent that a month takes this many seconds.
 fn compressed(conditions: &str, month_s: f64) -> String {
     let line = |line: &str| match line.strip_prefix("mtbf = ").and_then(|rest| rest.split('"').nth(1)) {

@@ -34,17 +34,17 @@ pub(crate) fn apply_monitor_lease(plan: &mut Vec<(Time, FaultEvent)>, lease: Mon
         let expiry = |duration: Option<Span>| {
             Some(*start + duration?).filter(|expiry| ends.get(fault_id).is_none_or(|end| end > expiry))
         };
-        let replaced = expiry(lease.replaced_after);
+        // A fault of a shared switch or host silences the successors, too.
+        let has_successor = silenced_at.get(start).is_none_or(|silenced| *silenced < cluster.nodes());
+        let takeover = expiry(lease.replaced_after).filter(|_| has_successor);
         let exits = matches!(effect, FaultEffect::Partition(_)) && expiry(lease.exits_after).is_some();
-        if replaced.is_none() && !exits {
+        if takeover.is_none() && !exits {
             continue;
         }
         if !matches!(effect, FaultEffect::Crash { .. }) {
             (*target, *effect) = (FaultTarget::Node(node), FaultEffect::Crash { refuses_connections: false });
         }
-        // A fault of a shared switch or host silences the successors, too.
-        let has_successor = silenced_at[start] < cluster.nodes();
-        takeovers.extend(replaced.filter(|_| has_successor).map(|time| (*fault_id, time)));
+        takeovers.extend(takeover.map(|time| (*fault_id, time)));
     }
     plan.retain(|event| end_of(event).is_none_or(|(fault_id, _)| !takeovers.contains_key(&fault_id)));
     plan.extend(takeovers.into_iter().map(|(fault_id, time)| (time, FaultEvent::End { fault_id })));

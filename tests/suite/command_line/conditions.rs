@@ -22,6 +22,7 @@ fn conditions_replace_the_network_of_a_scenario_but_not_a_setting() {
         (&["lossy-network", "--in", "wan"], 0.001),
         (&["lossy-network", "--set", "network.loss=0.5", "--in", "wan"], 0.5),
         (&["cassandra", "--set", "conditions=rack"], 0.00001),
+        (&["kubernetes-liveness", "--in", "wan"], 0.0),
     ] {
         assert_eq!(resolved(arguments)["network"]["loss"].as_float(), Some(loss), "{arguments:?}");
     }
@@ -168,5 +169,42 @@ fn every_result_names_its_logs_and_what_they_cannot_show() {
             words.contains("as measured in ping.log and gc.log") && words.contains("cannot show"),
             "{output}"
         );
+    }
+}
+
+#[test]
+fn no_fault_of_the_built_in_conditions_has_a_fixed_or_bounded_length() {
+    for name in ["rack", "zone", "busy", "wan"] {
+        let conditions: toml::Table = hbsim_ok(&["show", name]).stdout.parse().expect("TOML");
+        for fault in conditions["faults"].as_array().expect("a list") {
+            assert_eq!(
+                fault["for"].get("kind").and_then(toml::Value::as_str),
+                Some("log-normal"),
+                "{name}: {fault}"
+            );
+        }
+    }
+}
+
+/// Each row has a preset of four nodes, its only fault, and the false positives of a run.
+#[test]
+fn a_fault_harms_the_nodes_that_share_it_unless_their_observer_stands_still_too() {
+    for (system, fault, expected) in [
+        ("kubernetes-liveness", "kind='pause',nodes='all',for='50s'", "4"),
+        ("kubernetes-liveness", "kind='pause',nodes='hosts',for='50s'", "0"),
+        // Nobody can replace the coordinator, but a controller of Kubernetes exits.
+        ("kafka-consumer", "kind='partition',isolate='m0',for='50s'", "0"),
+        ("kafka-consumer", "kind='partition',isolate='switch',for='50s'", "4"),
+        ("kubernetes-node", "kind='partition',isolate='switch',for='70s'", "0"),
+        // A consumer that was paused has not polled either.
+        ("kafka-consumer --set session.timeout.ms=10m", "kind='pause',nodes='all',for='290s'", "0"),
+        ("kafka-consumer --set session.timeout.ms=10m", "kind='pause',nodes='all',for='310s'", "4"),
+    ] {
+        let command = format!(
+            "run {system} --nodes 4 --replications 1 --set faults=[{{{fault},at='2m'}}] --format json --all-columns"
+        );
+        let rows: serde_json::Value =
+            serde_json::from_str(&hbsim_ok(&command.split(' ').collect::<Vec<_>>()).stdout).expect("JSON");
+        assert_eq!(rows[0]["false_positives"].to_string(), expected, "{command}");
     }
 }
