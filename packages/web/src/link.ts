@@ -9,7 +9,7 @@ export type Screen = (typeof SCREENS)[number];
 /** The keys of a link with one value. It is empty where the link has none. */
 const KEYS = [
   ...["lesson", "stage", "guess", "scenario", "nodes", "seed", "in", "t", "window", "tab"],
-  ...["detect", "false-positives", "per", "survive", "embed", "engine"],
+  ...["detect", "false-positives", "per", "survive", "fault", "embed", "engine"],
 ] as const;
 const INTEGERS: Key[] = ["lesson", "stage", "nodes", "seed", "engine"];
 const DECIMALS: Key[] = ["t", "detect", "false-positives", "survive"];

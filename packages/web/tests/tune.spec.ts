@@ -11,11 +11,11 @@ test("a system is reviewed first, then goals give lines to copy, which can be wa
   await expect(answer(page)).toContainText("A dead machine is detected within 45 s");
   await expect(page.locator(".chart")).toContainText("other values of session.timeout.ms");
   await page.getByLabel("Detect a crash within").fill("40");
-  await expect(answer(page)).toContainText("Use session.timeout.ms=38000");
+  await expect(answer(page)).toContainText("Use session.timeout.ms=30000");
   await page.getByRole("button", { name: "Copy as Markdown" }).click();
-  expect(await page.evaluate(() => navigator.clipboard.readText())).toContain("| session.timeout.ms | 38000 |");
+  expect(await page.evaluate(() => navigator.clipboard.readText())).toContain("| session.timeout.ms | 30000 |");
   await page.getByRole("link", { name: "Watch it" }).click();
-  await expect(score(page)).toContainText(/Detection after 3[5-8]/);
+  await expect(score(page)).toContainText(/Detection after (2[7-9]|30)/);
 });
 
 for (const nearest of [/^Accept detection/, /^Accept .* false positives/]) {
@@ -45,11 +45,24 @@ test("a gzipped log is used, and stays out of the link", async ({ page }) => {
   expect(page.url()).not.toContain("mine");
 });
 
-test("the visitor's settings are the start of the search, also in its command", async ({ page }) => {
+test("the visitor's settings are the start of the search, also in its command", async ({ page, context }) => {
+  await context.grantPermissions(["clipboard-read", "clipboard-write"]);
   await open(page, "#/tune?detect=40&nodes=50");
   await page.getByText("My current settings").click();
   await page.getByLabel("session.timeout.ms").fill("60000");
-  await expect(page.getByRole("row", { name: /^session.timeout.ms/ })).toHaveText(/38000.*60000/);
-  const command = await page.locator(".fresh .code pre").last().textContent();
+  await expect(page.getByRole("row", { name: /^session.timeout.ms/ })).toHaveText(/30000.*60000/);
+  await page.getByRole("button", { name: "Copy as Markdown" }).click();
+  const command = (await page.evaluate(() => navigator.clipboard.readText())).match(/^hbsim tune .*$/m)?.[0];
   await expect(answer(page)).toHaveText(JSON.parse(shell(`${command} --format json`)).answer);
+});
+
+test("a stall has an answer of its own, and no option of the command line is shown", async ({ page }) => {
+  await open(page, "#/tune?nodes=6");
+  await expect(answer(page)).toContainText("survives a stall of");
+  await expect(page.locator(".tune")).not.toContainText(/--[a-z]/);
+  await page.getByRole("spinbutton", { name: /^Survive a fault of/ }).fill("420");
+  await expect(answer(page)).toContainText("If only the application stalls");
+  await page.getByLabel("Kind of fault").selectOption("stall");
+  await expect(answer(page)).toContainText(/^Use max.poll.interval.ms=\d+\. /);
+  await expect(page.locator(".tune")).not.toContainText(/--[a-z]/);
 });

@@ -191,4 +191,5 @@ export interface Tuning {
   recommendation: Setting | null;
   best: Setting | null;
   slower: Setting | null;
+  estimated_fault_rates: boolean;
 }

@@ -23,6 +23,6 @@ function blockText(block: Block): string {
   }
 }
 
-export function markdown({ answer, setup, overview, footer, command }: Report): string {
-  return `${[`**${answer}**`, setup, ...overview.map(blockText), ...footer, fenced(command)].filter(Boolean).join("\n\n")}\n`;
+export function markdown({ answer, setup, overview, command }: Report): string {
+  return `${[`**${answer}**`, setup, ...overview.map(blockText), fenced(command)].filter(Boolean).join("\n\n")}\n`;
 }

@@ -2,7 +2,7 @@
 
 import { slow } from "../engine/engine";
 import { useAnswers } from "../engine/hooks";
-import type { Bounds, Description, ScenarioInput, Setting, Tuning } from "../engine/types";
+import type { Description, ScenarioInput, Setting, Tuning } from "../engine/types";
 import type { Link } from "../link";
 import { ChartView } from "../parts/report";
 
@@ -17,15 +17,19 @@ interface Props {
   link: Link;
 }
 
-function point({ detection, false_positives: rate }: Setting, group: string, label = group) {
-  const range = ({ low, high }: Bounds) => (low !== null && high !== null ? [low, high] : null);
+/** How often the period of a rate fits into ten years. Estimated fault frequencies show nothing rarer than that. */
+const IN_TEN_YEARS: Record<string, number> = { day: 3652, week: 522, month: 122, quarter: 41, year: 10 };
+
+function pointOf({ detection, false_positives: rate }: Setting, isEstimated: boolean) {
+  const lowest = isEstimated ? 1 / (IN_TEN_YEARS[rate.unit.replace("per ", "")] ?? 1) : 0;
+  const isBound = (rate.value ?? 0) <= lowest;
+  const y = isBound ? Math.max(rate.high ?? 0, lowest) : (rate.value ?? 0);
+  const hasRange = !isEstimated && rate.low !== null && rate.high !== null;
   return {
     x: detection.value,
-    y: rate.value || rate.high,
-    y_range: range(rate),
-    is_bound: !rate.value,
-    group,
-    label,
+    y: isEstimated ? Number(y.toPrecision(1)) : y,
+    y_range: hasRange ? [rate.low, rate.high] : null,
+    is_bound: isBound,
     on_front: false,
   };
 }
@@ -47,6 +51,11 @@ export function TradeOff({ tuning, scenario, description, link }: Props) {
       ? settings.map((set) => ({ tune: { scenario: { ...scenario, set: [...scenario.set, set] }, false_positives } }))
       : [],
   );
+  const point = (setting: Setting, group: string, label = group) => ({
+    ...pointOf(setting, tuning.estimated_fault_rates),
+    group,
+    label,
+  });
   const named = { recommended: tuning.recommendation, nearest: tuning.best, slower: tuning.slower };
   const points = [
     point(tuning.current, "now"),
@@ -64,7 +73,7 @@ export function TradeOff({ tuning, scenario, description, link }: Props) {
     points,
     goal: x || y ? { x, y } : null,
   };
-  const summary = "The table above has the numbers of the main points.";
+  const summary = "The answer above has the numbers of the main points.";
   const title = `What other timeouts would give${isComplete ? "" : " (still simulating …)"}`;
   return points.length > 1 || !isComplete ? <ChartView chart={{ title, summary, drawing }} /> : null;
 }

@@ -6,7 +6,7 @@ import { quick, slow } from "../engine/engine";
 import { useAnswer, useBuiltIn, useMeasured } from "../engine/hooks";
 import type { BuiltIn, Description, Goals, Logs, Tuning } from "../engine/types";
 import { assignment, changedScenario, type Link, type LinkProps, valueIn, withValue, writeLink } from "../link";
-import { Code, CopyButton } from "../parts/buttons";
+import { CopyButton } from "../parts/buttons";
 import { Blocks, Headline } from "../parts/report";
 import { Failures, Result, usePermission } from "../parts/status";
 import { LogFields } from "./logs";
@@ -21,6 +21,12 @@ const NETWORKS = {
   wan: "wan: several regions",
   quiet: "quiet: only my logs",
 };
+const FAULTS = {
+  "": "any fault",
+  stall: "a stalled application",
+  pause: "a paused process",
+  outage: "a network outage",
+};
 const PERIODS = ["day", "week", "month", "quarter", "year"];
 
 function goalsOf(link: Link): Goals {
@@ -28,7 +34,7 @@ function goalsOf(link: Link): Goals {
   return {
     detect: link.detect ? `< ${link.detect}s` : undefined,
     false_positives: rate ? `< ${rate}/${link.per || "month"}` : undefined,
-    survive: link.survive ? `${link.survive}s` : undefined,
+    survive: link.survive ? `${link.fault} ${link.survive}s`.trim() : undefined,
   };
 }
 
@@ -86,7 +92,6 @@ export function Tune({ link, change }: LinkProps) {
                 The replay has the crashes of the preset. Some systems notice those sooner than a dead machine.
                 {hasLogs && " It does not use your logs."}
               </p>
-              <Code text={report.command} />
             </>
           )}
         </Result>
@@ -119,7 +124,7 @@ function Field({ label, children }: { label: string; children: ComponentChildren
 
 function Fields({ link, change, system, defaults }: LinkProps & { system: string; defaults?: Description }) {
   const systems = useAnswer<BuiltIn[]>(quick, "list_built_in").fresh?.data.filter(({ kind }) => kind === "system");
-  const bound = (key: "detect" | "false-positives" | "survive" | "nodes" | "in" | "per", otherwise = "") => ({
+  const bound = (key: "detect" | "false-positives" | "survive" | "fault" | "nodes" | "in" | "per", otherwise = "") => ({
     value: link[key] || otherwise,
     onInput: ({ currentTarget }: { currentTarget: HTMLInputElement | HTMLSelectElement }) =>
       currentTarget.validity.valid && change({ [key]: currentTarget.value }),
@@ -161,7 +166,12 @@ function Fields({ link, change, system, defaults }: LinkProps & { system: string
         </select>
       </Field>
       <Field label="Survive a fault of">
-        <input {...goal} {...bound("survive")} /> s
+        <input {...goal} {...bound("survive")} /> s{" "}
+        <select aria-label="Kind of fault" {...bound("fault")}>
+          {Object.entries(FAULTS).map(([name, text]) => (
+            <option value={name}>{text}</option>
+          ))}
+        </select>
       </Field>
       {Boolean(defaults?.parameters.length) && (
         <details open={link.set.length > 0 || undefined}>
@@ -182,7 +192,7 @@ function Fields({ link, change, system, defaults }: LinkProps & { system: string
   );
 }
 
-/** A round goal that a result meets with a margin. */
+/** A round goal that a result meets. */
 const goalAbove = (value: number) => String(Number((value * 1.12).toPrecision(2)));
 
 /** If no setting meets the goals: buttons for the nearest goals that one does meet. */
