@@ -1,4 +1,4 @@
-//! Prints the same as `hbsim tune kafka-consumer --detect '< 40s' --false-positives '< 1/month'`.
+//! Prints the same as `hbsim tune kafka-consumer --detect '< 90s' --false-positives '< 1/month'`.
 
 use hbsim::{Error, Request, ScenarioInput, Session};
 
@@ -6,7 +6,7 @@ use hbsim::{Error, Request, ScenarioInput, Session};
 fn main() -> Result<(), Error> {
     let request = Request::Tune {
         scenario: ScenarioInput::built_in("kafka-consumer")?,
-        detect: Some("< 40s".parse()?),
+        detect: Some("< 90s".parse()?),
         false_positives: Some("< 1/month".parse()?),
         survive: None,
         messages: None,

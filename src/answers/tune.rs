@@ -30,9 +30,8 @@ pub(crate) fn tuning_report(tuning: &Tuning) -> Report {
         overview.push(Block::Code(lines_of_advice(tuning).join("\n")));
     }
     overview.push(Block::Table(comparison(tuning)));
-    let mut sentences = if tuning.meets_goals() { remarks(tuning) } else { options(tuning) };
-    sentences.retain(|text| !text.is_empty());
-    overview.extend((!sentences.is_empty()).then(|| Block::Paragraph(sentences.join(" "))));
+    let paragraphs = if tuning.meets_goals() { vec![remarks(tuning)] } else { options(tuning) };
+    overview.extend(paragraphs.into_iter().filter(|text| !text.is_empty()).map(Block::Paragraph));
     overview.extend(
         scenario.conditions.iter().flat_map(|conditions| &conditions.notes).cloned().map(Block::Note),
     );
@@ -299,29 +298,28 @@ fn lines_to_paste(tuning: &Tuning, candidate: &Candidate) -> Vec<String> {
     lines.into_iter().chain(others.map(option)).collect()
 }
 
-/// Where the false positives of the chosen setting come from, if the question is about them.
-fn causes_paragraph(tuning: &Tuning) -> String {
+/// Where the false positives of the chosen setting come from, and how they depend on the conditions.
+fn rate_paragraph(tuning: &Tuning) -> String {
     let (scenario, rate) = (&tuning.scenario, &tuning.chosen.risks.false_positives);
-    // A review has named them in its answer.
-    let causes = causes_sentence(scenario, rate, " of false positives")
-        .filter(|_| tuning.goals.false_positives.is_some());
+    // A review has named the causes in its answer.
+    let causes = causes_sentence(scenario, rate, "").filter(|_| tuning.goals.false_positives.is_some());
     let at_once = at_once_sentence(scenario, rate).filter(|_| is_about_rates(tuning));
-    causes.into_iter().chain(at_once).collect::<Vec<_>>().join(" ")
+    elsewhere_sentence(tuning).into_iter().chain(causes).chain(at_once).collect::<Vec<_>>().join(" ")
 }
 
 /// What to know about a setting that meets the goals.
-fn remarks(tuning: &Tuning) -> Vec<String> {
-    let mut sentences = vec![elsewhere_sentence(tuning), causes_paragraph(tuning)];
+fn remarks(tuning: &Tuning) -> String {
+    let properties = tuning.scenario.topology_properties();
     let shows_survival = tuning.goals.count() == 0 || tuning.goals.survival.is_some();
-    if tuning.scenario.topology_properties().relays_heartbeats && shows_survival {
-        sentences
-            .push("Nodes choose partners at random, so a few of 100 shorter faults do harm, too.".to_owned());
-    }
-    sentences
+    let by_chance = match properties.relays_heartbeats && !properties.elects_leader && shows_survival {
+        true => " Nodes choose partners at random, so a few of 100 shorter faults do harm, too.",
+        false => "",
+    };
+    (rate_paragraph(tuning) + by_chance).trim_start().to_owned()
 }
 
 /// How much the rate depends on the conditions, with the reason for each large difference.
-fn elsewhere_sentence(tuning: &Tuning) -> String {
+fn elsewhere_sentence(tuning: &Tuning) -> Option<String> {
     let Tuning { chosen, goals, scenario, elsewhere, .. } = tuning;
     let own = &chosen.risks.false_positives;
     let (factor, lowest) =
@@ -329,48 +327,50 @@ fn elsewhere_sentence(tuning: &Tuning) -> String {
     let per_day = |rate: &LongTermRate| rate.in_days(1.0).value.max(lowest);
     let main_cause =
         |rate: &LongTermRate| rate.causes.first().map_or(String::new(), |cause| cause.name.clone());
-    let text = |(name, rate): &(&str, LongTermRate)| {
+    let text = |rate: &LongTermRate| {
         let reason = match per_day(rate) / per_day(own) {
             ratio if ratio >= LARGE_DIFFERENCE => format!(" ({})", main_cause(rate)),
             ratio if ratio <= 1.0 / LARGE_DIFFERENCE => format!(" (no harm from {})", main_cause(own)),
             _ => String::new(),
         };
-        format!("{name} {}{reason}", rate_text(tuning, rate.per_s.value * factor))
+        rate_text(tuning, rate.per_s.value * factor) + &reason
     };
+    let texts: Vec<(&str, String)> = elsewhere.iter().map(|(name, rate)| (*name, text(rate))).collect();
+    let of_equal = |equal: &[(&str, String)]| {
+        format!("{} {}", list_text(&Vec::from_iter(equal.iter().map(|(name, _)| *name))), equal[0].1)
+    };
+    let rates: Vec<String> = texts.chunk_by(|one, other| one.1 == other.1).map(of_equal).collect();
     let without = if scenario.has_own_network() { ", without the scenario's own network" } else { "" };
-    match elsewhere.iter().map(text).collect::<Vec<_>>().join(", ") {
-        rates if rates.is_empty() => rates,
-        rates => format!("Estimated false positives elsewhere{without}: {rates}."),
-    }
+    (!rates.is_empty())
+        .then(|| format!("Estimated false positives elsewhere{without}: {}.", rates.join(", ")))
 }
 
 /// Why the goals are missed, and what it would take.
 fn options(tuning: &Tuning) -> Vec<String> {
     let Tuning { chosen, goals, .. } = tuning;
-    let mut paragraphs = Vec::new();
+    let (mut reasons, mut options) = (Vec::new(), Vec::new());
     if goals.detection.is_some_and(|goal| chosen.detection.time.high >= goal.limit.seconds()) {
-        paragraphs.push(why_too_slow(tuning));
+        reasons.push(why_too_slow(tuning));
     }
     if chosen.meets(GoalKind::FalsePositives, goals) == Some(false) {
-        paragraphs.extend([elsewhere_sentence(tuning), causes_paragraph(tuning)]);
+        reasons.push(rate_paragraph(tuning));
         let (rate, limit) = (chosen.false_positives(goals), goals.rate_or_default().limit);
         let cause = chosen.risks.false_positives.causes.first();
         if (rate.value..=rate.high).contains(&limit) {
-            paragraphs.push("The false positives are too close to the goal to be sure.".to_owned());
+            reasons.push("The false positives are too close to the goal to be sure.".to_owned());
         } else if let Some(cause) =
             cause.filter(|cause| chosen.baseline.works() && rate.high * (1.0 - cause.share) < limit)
         {
-            paragraphs
-                .push(format!("Option: avoid {}. The other false positives meet the goal.", cause.name));
+            options.push(format!("Option: avoid {}. The other false positives meet the goal.", cause.name));
         }
     }
     let is_only_about_rates = goals.count() == 1 && goals.false_positives.is_some();
     if tuning.advice == Advice::NoSetting && is_only_about_rates {
-        paragraphs.push("A longer interval was not tried. You can enter one as your setting.".to_owned());
+        options.push("A longer interval was not tried. You can enter one as your setting.".to_owned());
     }
     if let Some(slower) = &tuning.slower {
         let time = short_duration(slower.detection.time.high);
-        paragraphs.push(format!(
+        options.push(format!(
             "Option: accept a detection time of {time}, with {}.",
             changes_text(tuning, slower)
         ));
@@ -379,7 +379,7 @@ fn options(tuning: &Tuning) -> Vec<String> {
         let warnings: String =
             other.setting.warnings().iter().map(|warning| format!(" Warning: {warning}.")).collect();
         let (changes, missed) = (changes_text(tuning, other), other.misses(goals));
-        paragraphs.push(match missed[..] {
+        options.push(match missed[..] {
             [] => format!("Option: {changes} would meet the goals.{warnings}"),
             _ => format!(
                 "With {changes}, it is fast enough, but not shown to {}.{warnings}",
@@ -387,7 +387,7 @@ fn options(tuning: &Tuning) -> Vec<String> {
             ),
         });
     }
-    paragraphs
+    [reasons, options].map(|sentences| sentences.join(" ").trim().to_owned()).to_vec()
 }
 
 fn why_too_slow(tuning: &Tuning) -> String {

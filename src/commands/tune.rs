@@ -13,6 +13,9 @@ use crate::base::error::Error;
 use crate::model::metrics::RunRecord;
 use crate::model::scenario::{Scenario, built_in, full_path};
 
+/// A rough extrapolation can be ten times too high. It must not change the one digit that is shown of a rate.
+const MAX_SHARE_EXTRAPOLATED: f64 = 0.3;
+
 pub(super) struct TuneCommand {
     input: ScenarioInput,
     settings: Settings,
@@ -87,8 +90,12 @@ impl TuneCommand {
             let changed = |document| self.settings.read(&document, &tuning.chosen.setting.assignments);
             // A value of --set may only fit the scenario's own network.
             let Ok(scenario) = input.document().and_then(changed) else { continue };
-            let risks = steps.risks(&scenario, Effort::VALUE_ONLY)?;
-            tuning.elsewhere.push((name, risks.false_positives));
+            let mut rate = steps.risks(&scenario, Effort::VALUE_ONLY)?.false_positives;
+            let is_shown = rate.in_days(1.0).value >= RateBasis::Estimated.lowest_per_day();
+            if is_shown && rate.extrapolated_per_s > MAX_SHARE_EXTRAPOLATED * rate.per_s.value {
+                rate = steps.risks(&scenario, Effort { proof: 0.0, ..Effort::FULL })?.false_positives;
+            }
+            tuning.elsewhere.push((name, rate));
         }
         Ok(())
     }

@@ -6,6 +6,7 @@
 mod generator;
 mod invariants;
 mod keys;
+mod presets;
 mod promises;
 mod rates;
 mod shortcuts;

@@ -1,6 +1,5 @@
 //! Tests of the program and its documents. Each module tests one promise to users.
 
-mod any_parameter;
 mod bad_input;
 mod causes;
 mod clients;

@@ -165,7 +165,7 @@ fn report_of_a_search() {
     let search = ["tune", utf8(&file), "--over", "detector.timeout=2s..8s"];
     let goals = ["--detect", "p99 < 9s", "--false-positives", "< 1000/node-day"];
     let page = report_of(&folder, &[&search[..], &goals].concat());
-    assert_in_order(&page, &["Keep your settings", "survives a pause of"]);
+    assert_in_order(&page, &["Keep your settings", "survives any fault of"]);
     assert!(!page.contains("Causes of false positives"), "a single cause needs no chart");
     let with_causes = report_of(&folder, &["tune", utf8(&file), "--in", "zone"]);
     assert_in_order(&with_causes, &["survives a pause of", "Causes of false positives"]);

@@ -21,6 +21,8 @@ const BASELINE_HEARTBEATS: f64 = 300.0;
 /// A rough count is rarely this many times too high, however wide its interval is: an unbiased estimate is in at most one
 /// of ten cases. So a setting that misses a goal by more is not worth the full effort.
 const ROUGH_ERROR: f64 = 10.0;
+/// With this many heartbeats in a timeout, chance losses no longer matter.
+pub(super) const PLENTY_OF_HEARTBEATS: f64 = 10.0;
 
 /// Simulates for a search.
 pub(crate) trait Evaluator {
@@ -235,8 +237,13 @@ impl<'a> Assessor<'a> {
     pub(super) fn shortfall(&mut self, setting: &Setting) -> Result<Bounds, Error> {
         let mut factor = Bounds { low: 0.0, value: 0.0, high: 0.0 };
         if let Some(limit) = self.rate_limit() {
-            let LongTermRate { mut per_s, extrapolated_per_s, .. } =
+            let LongTermRate { mut per_s, mut extrapolated_per_s, .. } =
                 self.risks(setting, Precision::Rough)?.false_positives;
+            // A rough extrapolation over so many heartbeats is far too high. The full one comes before any recommendation.
+            if setting.scenario.time_scale().heartbeats >= PLENTY_OF_HEARTBEATS {
+                (per_s.value, extrapolated_per_s) = (per_s.value - extrapolated_per_s, 0.0);
+                per_s.high = per_s.value;
+            }
             per_s.low = per_s.low.max((per_s.value - extrapolated_per_s) / ROUGH_ERROR);
             factor = per_s.times(1.0 / limit);
         }

@@ -9,8 +9,8 @@
 //!
 //! A limit for stalls is independent of these values. If it is in the way, it is raised first.
 
-use super::assessment::{Assessor, Candidate, Evaluator, Precision};
-use super::goals::{GoalKind, Goals, SurvivalGoal};
+use super::assessment::{Assessor, Candidate, Evaluator, PLENTY_OF_HEARTBEATS, Precision};
+use super::goals::{GoalKind, Goals, Margin, SurvivalGoal};
 use super::settings::{Setting, Settings};
 use crate::base::error::Error;
 use crate::base::units::time::Span;
@@ -19,9 +19,8 @@ use crate::model::scenario::{ParameterRole, Scenario, TimeScale};
 
 /// An interval is not simulated if its shortest timeout is this many times the goal for the detection time.
 const HOPELESS: f64 = 2.0;
-/// With this many heartbeats in a timeout, chance losses no longer matter. Then a search ends if a setting clearly misses
-/// the goals, and half the interval has not even brought its false positives down to this share.
-const PLENTY_OF_HEARTBEATS: f64 = 10.0;
+/// With plenty of heartbeats, a search ends if a setting clearly misses the goals, and half the interval has not even brought
+/// its false positives down to this share.
 const TOO_LITTLE_PROGRESS: f64 = 0.7;
 /// Rates and detection times that differ by less than these factors can do so by chance.
 const CLEAR_FOR_RATES: f64 = 1.2;
@@ -377,7 +376,8 @@ impl Search<'_> {
             };
             let Some(best) = best else { continue };
             if self.assessor.is_safe(&best)? {
-                return Ok(Some(best));
+                let gives_up_margin = choice == Choice::Advisable && self.goals.margin == Margin::Large;
+                return if gives_up_margin { self.with_most_margin(timeouts, best) } else { Ok(Some(best)) };
             }
             let (shortfall, heartbeats) =
                 (self.assessor.shortfall(&best)?.value, best.scenario.time_scale().heartbeats);
@@ -399,6 +399,18 @@ impl Search<'_> {
             self.note(Nearest { setting, is_too_slow: true, distance });
         }
         Ok(None)
+    }
+
+    /// A large margin is not given up as a whole. `longest` meets all goals, and so may a shorter timeout.
+    fn with_most_margin(
+        &mut self,
+        mut timeouts: Vec<Setting>,
+        longest: Setting,
+    ) -> Result<Option<Setting>, Error> {
+        let timeout = |setting: &Setting| setting.scenario.time_scale().timeout;
+        let shorter = (1.0 - self.goals.margin.share()) * timeout(&longest)..timeout(&longest);
+        timeouts.retain(|setting| setting.is_round && shorter.contains(&timeout(setting)));
+        Ok(self.shortest_safe(&timeouts)?.or(Some(longest)))
     }
 
     /// Whether a setting is far too slow. The current one shows whether crashes can be noticed before the timeout.

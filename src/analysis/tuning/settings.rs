@@ -139,6 +139,11 @@ impl Settings {
         } else if key == "detector" || own_timeouts.is_timeout(key) {
             self.timeouts = own_timeouts;
         }
+        for axis in [&mut self.intervals, &mut self.timeouts] {
+            if let Some(parameter) = self.current.parameters.iter().find(|one| one.stands_for(&axis.key)) {
+                axis.limit_to(parameter);
+            }
+        }
     }
 
     /// Does not vary this key or parameter.
@@ -433,10 +438,16 @@ impl Axis {
         let unit = parameter.unit.map(Span::seconds);
         let mut axis =
             Axis::new(&parameter.name, unit, parameter.step, parameter.role == Some(ParameterRole::Timeout));
-        let range = parameter.min.unwrap_or(0.0)..=parameter.max.unwrap_or(f64::INFINITY);
-        axis.values.retain(|value| range.contains(&rounded(value / unit.unwrap_or(1.0))));
+        axis.limit_to(parameter);
         axis.current = parameter.value.map(|value| rounded(value * unit.unwrap_or(1.0)));
         axis
+    }
+
+    /// Removes the values that a real system refuses.
+    fn limit_to(&mut self, parameter: &Parameter) {
+        let range = parameter.min.unwrap_or(0.0)..=parameter.max.unwrap_or(f64::INFINITY);
+        self.values
+            .retain(|value| range.contains(&rounded(value / parameter.unit.map_or(1.0, Span::seconds))));
     }
 
     fn of_intervals(scenario: &Scenario) -> Axis {

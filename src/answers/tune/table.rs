@@ -1,7 +1,7 @@
 //! The table of `hbsim tune`: the chosen setting beside the goals and the current one.
 
 use super::for_stall;
-use crate::analysis::tuning::{Candidate, GoalKind, Goals, Setting, Tuning};
+use crate::analysis::tuning::{Advice, Candidate, GoalKind, Goals, Setting, Tuning};
 use crate::answers::formats::ReportTable;
 use crate::answers::long_term::{RateBasis, is_only_limit};
 use crate::base::units::numbers::{
@@ -15,6 +15,8 @@ const NEGLIGIBLE: f64 = 0.001;
 const SECONDS_PER_DAY: f64 = 86_400.0;
 /// A longer name of a parameter would make the table too wide.
 const LONGEST_NAME: usize = 28;
+/// With more changes, the answer would not fit on a screen.
+const MAX_SETTING_ROWS: usize = 2;
 
 /// What a row shows.
 #[derive(Clone, Copy)]
@@ -24,7 +26,7 @@ enum Row<'a> {
     Interval,
     Timeout,
     Detection,
-    /// One kind of fault, or the worse of a pause and an outage.
+    /// One kind of fault, or the worst.
     Survival(Option<Disturbance>),
     FalsePositives,
     Messages,
@@ -65,6 +67,12 @@ fn changed_for_stall(tuning: &Tuning) -> Option<&Candidate> {
 fn rows(tuning: &Tuning) -> Vec<Row<'_>> {
     let Tuning { chosen, current, goals, .. } = tuning;
     let mut rows = setting_rows(tuning);
+    // The headline and the lines to paste have these values, too, and are long then.
+    if tuning.advice == Advice::Change
+        && (rows.len() > MAX_SETTING_ROWS || changed_for_stall(tuning).is_some())
+    {
+        rows.clear();
+    }
     if goals.count() > 0 {
         rows.push(Row::Detection);
         rows.extend(for_stall(tuning).map(|_| Row::Survival(Some(Disturbance::Stall))));
@@ -102,7 +110,7 @@ impl Row<'_> {
             Row::Timeout => "timeout".to_owned(),
             Row::Detection => format!("detection time ({})", goals.detection_or_default().label()),
             Row::Survival(Some(kind)) => format!("survives {} of", kind.with_article()),
-            Row::Survival(None) => "survives a pause or outage".to_owned(),
+            Row::Survival(None) => "survives any fault of".to_owned(),
             Row::FalsePositives => "false positives".to_owned(),
             Row::Messages => "messages".to_owned(),
             Row::Failover => "failover time (mean)".to_owned(),
@@ -120,7 +128,7 @@ impl Row<'_> {
             Row::Interval => format_seconds(setting.interval().seconds()),
             Row::Timeout => format_seconds(setting.timeout().seconds()),
             Row::Detection => detection_cell(&tuning.goals, candidate, is_main),
-            Row::Survival(kind) => match survived(candidate, kind) {
+            Row::Survival(kind) => match candidate.risks.survival.of(kind) {
                 f64::INFINITY => "any length".to_owned(),
                 seconds => format_seconds(seconds),
             },
@@ -142,7 +150,7 @@ impl Row<'_> {
             }
             Row::Survival(kind) => goals.survival.map(|goal| {
                 let seconds = goal.length.seconds();
-                (format_seconds(seconds), survived(chosen, kind) >= seconds)
+                (format_seconds(seconds), chosen.risks.survival.of(kind) >= seconds)
             }),
             Row::FalsePositives => goals
                 .false_positives
@@ -157,11 +165,6 @@ impl Row<'_> {
             format!("{goal}: {}", if is_met { "met" } else { "not met" })
         })
     }
-}
-
-fn survived(candidate: &Candidate, kind: Option<Disturbance>) -> f64 {
-    let survival = candidate.risks.survival;
-    kind.map_or(survival.pause.min(survival.outage), |kind| survival.of(Some(kind)))
 }
 
 /// The interval and the timeout, with the names that hbsim gives them.

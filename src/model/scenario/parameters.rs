@@ -182,7 +182,12 @@ impl Parameter {
 
     /// Its value, unless that is the default.
     fn changed_value(&self) -> Option<f64> {
-        self.value.filter(|value| precise_number(*value) != precise_number(self.default))
+        self.usable_value().filter(|value| precise_number(*value) != precise_number(self.default))
+    }
+
+    /// Its value, unless keys of the scenario have made that a fraction of something that is counted.
+    fn usable_value(&self) -> Option<f64> {
+        self.value.filter(|value| self.unit.is_some() || is_multiple(*value, self.step))
     }
 
     fn with_unit(&self, number: f64) -> FormulaValue {
@@ -224,13 +229,17 @@ impl Parameter {
             None => "a number".to_owned(),
             Some(number) if number < min => format!("at least {}", self.format(min)),
             Some(number) if number > max => format!("at most {}", self.format(max)),
-            Some(number) if (number / step - libm::round(number / step)).abs() > 1e-6 => {
+            Some(number) if !is_multiple(number, step) => {
                 format!("a multiple of {}", self.format(step))
             }
             Some(number) => return Ok(number),
         };
         Err(format!("`{}` must be {expected}", self.name))
     }
+}
+
+fn is_multiple(number: f64, step: f64) -> bool {
+    (number / step - libm::round(number / step)).abs() <= 1e-6
 }
 
 /// Reads `[[parameters]]` and `[[rules]]`.
@@ -407,7 +416,7 @@ impl Scenario {
     ) -> impl Iterator<Item = (&'a Parameter, f64)> {
         let pairs = self.parameters.iter().zip(&other.parameters);
         pairs.filter_map(|(own, other)| {
-            let (own_value, other_value) = own.value.zip(other.value)?;
+            let (own_value, other_value) = own.usable_value().zip(other.value)?;
             (precise_number(own_value) != precise_number(other_value)).then_some((own, other_value))
         })
     }
@@ -423,7 +432,7 @@ impl Scenario {
     pub(crate) fn lines_of<'a>(&'a self, parameters: impl Iterator<Item = &'a Parameter>) -> Vec<String> {
         let (mut lines, mut last_place, values) = (Vec::new(), "", Values::of(&self.parameters));
         for parameter in parameters {
-            let Some(value) = parameter.value else { continue };
+            let Some(value) = parameter.usable_value() else { continue };
             for [place, line] in parameter.lines(&values) {
                 if std::mem::replace(&mut last_place, place) != place {
                     lines.push(format!("# {place}"));

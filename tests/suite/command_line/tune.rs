@@ -24,8 +24,8 @@ fn a_recommendation_has_settings_to_paste_and_limits_that_meet_the_goals() {
     let result = result("kafka-consumer --nodes 20 --detect 40s --false-positives 1/month");
     assert_eq!(result["conditions"], "in a cloud zone");
     let recommendation = &result["recommendation"];
-    assert_eq!([&recommendation["interval"], &recommendation["timeout"]], ["3s", "38s"]);
-    assert!(recommendation["settings"].to_string().contains("session.timeout.ms=38000"));
+    assert_eq!([&recommendation["interval"], &recommendation["timeout"]], ["3s", "32s"]);
+    assert!(recommendation["settings"].to_string().contains("session.timeout.ms=32000"));
     for (goal, text, limit) in [("detection", "p99 < 40s", 40.0), ("false_positives", "< 1/month", 1.0)] {
         let [low, value, high] = ["low", "value", "high"].map(|key| recommendation[goal][key].as_f64());
         assert!([Some(0.0), low, value, high, Some(limit)].is_sorted(), "{recommendation}");
@@ -38,7 +38,9 @@ fn a_recommendation_has_settings_to_paste_and_limits_that_meet_the_goals() {
 
 #[test]
 fn without_a_recommendation_the_missed_goal_and_a_way_out_are_named() {
-    let tune = |detect: f64| result(&format!("kafka-consumer --detect {detect}s --false-positives 1/week"));
+    let tune = |detect: f64| {
+        result(&format!("kafka-consumer --nodes 60 --detect {detect}s --false-positives 1/month"))
+    };
     let impossible = tune(25.0);
     assert_eq!(impossible["best"]["misses"], json!(["false_positives"]));
     assert_eq!(impossible["best"]["causes"][0]["name"], "host updates");
@@ -97,9 +99,9 @@ fn assert_not_met(rows: &[(&str, &str)]) {
 fn the_rule_changes_as_little_as_the_goals_require() {
     for (rule, options, interval, timeout) in [
         ("settings that meet the goals stay", "--detect 20s --false-positives 10/month", "5s", "15s"),
-        ("the interval stays, and 5 % are a margin", "--detect 40s --false-positives 1/month", "5s", "36s"),
-        ("the timeout covers three heartbeats", "--detect 10s", "2.5s", "9.5s"),
-        ("without a goal for speed, the timeout is just long enough", "--survive 18s", "5s", "26s"),
+        ("the interval stays, and 20 % are a margin", "--detect 80s --false-positives 1/month", "5s", "60s"),
+        ("the timeout covers three heartbeats", "--detect 10s", "2.5s", "8s"),
+        ("without a goal for speed, the timeout is just long enough", "--survive 18s", "5s", "32s"),
         ("only a goal for messages lengthens the interval", "--messages <4/s", "8s", "24s"),
         (
             "settings of --set that meet the goals stay",
@@ -107,7 +109,7 @@ fn the_rule_changes_as_little_as_the_goals_require() {
             "4s",
             "4s",
         ),
-        ("otherwise they change", "--detect 10s --set detector.misses=4", "2.5s", "9.5s"),
+        ("otherwise they change", "--detect 10s --set detector.misses=4", "2.5s", "8s"),
         ("a value of --keep stays", "--detect 10s --set detector.misses=4 --keep misses", "1s", "4s"),
         (
             "--over limits the values",
@@ -121,35 +123,115 @@ fn the_rule_changes_as_little_as_the_goals_require() {
     }
 }
 
-/// Most rows are questions from public threads.
+/// Seven questions from public threads. Two are about systems without a preset.
+#[test]
+fn questions_of_operators_get_the_change_that_solved_their_problem() {
+    let worker = "first --nodes 30 --set interval=20s --set detector={kind='timeout',timeout='60s',check={every='30s'}}";
+    for (thread, question, answer) in [
+        (
+            "mitodl/ol-infrastructure#5449",
+            "kubernetes-readiness --nodes 3 --survive stall=37s",
+            Some("Use failureThreshold=6."),
+        ),
+        (
+            "Mellanox/network-operator#3256",
+            "kubernetes-leader-election --survive outage=60s",
+            Some("Use leader-elect-lease-duration=70s and leader-elect-renew-deadline=65s."),
+        ),
+        ("docling-project/docling-jobkit#102", worker, Some("A dead machine is detected within 8")),
+        (
+            "aio-libs/aiokafka#848",
+            "kafka-consumer --nodes 2 --survive 7m",
+            Some("If only the application stalls, use max.poll.interval.ms=600000."),
+        ),
+        (
+            "openstack-k8s-operators/openstack-operator#1545",
+            "kubernetes-eviction --nodes 6 --detect 180s",
+            Some("Use tolerationSeconds=80."),
+        ),
+        ("daydreamlive/DEMON#248", "websocket --survive stall=60s", None),
+        ("pika/pika#930", "rabbitmq --survive stall=10m", None),
+    ] {
+        let ProgramOutput { code, stdout, stderr } = tune(question);
+        let is_expected = match answer {
+            Some(answer) => code == Some(0) && stdout.starts_with(answer) && stdout.lines().count() <= 22,
+            None => code == Some(2) && stderr.contains("there is no scenario"),
+        };
+        assert!(is_expected, "{thread}\n{stdout}{stderr}");
+    }
+}
+
+#[test]
+fn a_stall_and_a_pause_each_get_the_setting_that_helps() {
+    let (poll, session) = ("max.poll.interval.ms=600s", "session.timeout.ms=550s");
+    for (goals, for_all, for_stall) in [
+        ("--survive 7m", json!([session, poll]), json!([poll])),
+        ("--survive 60s", json!(["session.timeout.ms=85s"]), json!([])),
+        ("--survive stall=7m", json!([poll]), Value::Null),
+        ("--survive outage=7m", json!([session]), Value::Null),
+        ("--survive stall=7m --detect 20s", json!(["session.timeout.ms=16s", poll]), Value::Null),
+    ] {
+        let result = result(&format!("kafka-consumer --nodes 2 --in quiet {goals}"));
+        assert_eq!(
+            [&result["recommendation"]["set"], &result["for_stall"]["set"]],
+            [&for_all, &for_stall],
+            "{goals}"
+        );
+    }
+}
+
+#[test]
+fn a_rate_that_rests_on_estimates_claims_no_more_than_they_can_show() {
+    let text = |arguments: &str| tune(arguments).stdout.replace('\n', " ");
+    for (arguments, part) in [
+        ("kafka-consumer --nodes 20", "a false positive about once in 4 months"),
+        ("kafka-consumer --nodes 20", "wan 5/month (outages between regions)"),
+        ("kafka-consumer --nodes 20 --false-positives 1/month", " 0.3/month "),
+        ("kubernetes-liveness --nodes 3", "a false positive less than once in 10 years"),
+    ] {
+        let text = text(arguments);
+        assert!(text.contains(part) && !text.contains("month, at most"), "{arguments}\n{text}");
+    }
+    let in_file = &result("kafka-consumer --nodes 20")["current"]["false_positives"]["value"];
+    assert!(in_file.to_string().len() > 6, "{in_file}");
+}
+
 #[test]
 fn the_headline_and_the_lines_to_paste_name_exactly_what_must_change() {
-    let lease = "--set leader-elect-lease-duration=30 --set leader-elect-renew-deadline=20";
+    let lease = "--set leaseDuration=137s --set renewDeadline=107s --set retryPeriod=26s";
     for (question, changes, line) in [
-        ("kubernetes-readiness --nodes 3 --survive 37s", "failureThreshold=5", "failureThreshold: 5"),
-        ("kubernetes-liveness --nodes 3 --survive 22s", "timeoutSeconds=4", "timeoutSeconds: 4"),
         (
-            "kubernetes-liveness --nodes 3 --survive 22s --keep timeoutSeconds",
+            "kubernetes-liveness --nodes 3 --survive stall=18s --set periodSeconds=8",
+            "timeoutSeconds=7",
+            "timeoutSeconds: 7",
+        ),
+        (
+            "kubernetes-liveness --nodes 3 --survive stall=18s --set periodSeconds=8 --keep timeoutSeconds",
             "failureThreshold=4",
             "failureThreshold: 4",
         ),
-        ("kubernetes-eviction --nodes 6 --detect 180s", "tolerationSeconds=110", "tolerationSeconds: 110"),
-        ("kubernetes-eviction --nodes 6 --survive 10m", "tolerationSeconds=600", "tolerationSeconds: 600"),
-        ("consul-check --nodes 3 --survive 25s", "timeout=36s", "timeout = \"36s\""),
         (
-            "kafka-consumer --nodes 6 --set session.timeout.ms=10000 --survive 20s",
+            "kubernetes-liveness --nodes 3 --set timeoutSeconds=5 --set periodSeconds=3 --survive 30s",
+            "failureThreshold=8",
+            "failureThreshold: 8",
+        ),
+        ("kubernetes-eviction --nodes 6 --survive 10m", "tolerationSeconds=750", "tolerationSeconds: 750"),
+        ("consul-check --nodes 3 --survive 25s", "timeout=36s", "timeout = \"36s\""),
+        ("haproxy-http --nodes 4 --survive stall=20s", "timeout check=6000ms", "timeout check 6000ms"),
+        (
+            "kafka-consumer --nodes 6 --set session.timeout.ms=10000 --survive pause=20s",
             "session.timeout.ms=30000",
             "session.timeout.ms=30000",
         ),
         (
-            &format!("kubernetes-leader-election {lease} --survive 60s"),
-            "leader-elect-lease-duration=70s and leader-elect-renew-deadline=65s",
-            "--leader-elect-renew-deadline=65s",
+            &format!("kubernetes-leader-election {lease} --survive 120s"),
+            "leader-elect-lease-duration=160s and leader-elect-renew-deadline=131s",
+            "--leader-elect-renew-deadline=131s",
         ),
         (
             "aws-target --nodes 3 --survive 10m",
-            "HealthCheckIntervalSeconds=75 and UnhealthyThresholdCount=10",
-            "75",
+            "HealthCheckIntervalSeconds=90 and UnhealthyThresholdCount=10",
+            "90",
         ),
     ] {
         let result = result(question);
@@ -223,6 +305,15 @@ fn the_answer_says_what_it_rests_on() {
             0,
             "leaves out the partition in faults.0, which occurs only once",
         ),
+        ("bfd --nodes 2 --survive stall=1m".to_owned(), 0, "assumes that heartbeats go on during a stall"),
+        ("bfd --nodes 2 --survive 2s".to_owned(), 0, "A stall of the application needs no change if"),
+        (
+            "cockroachdb --nodes 3 --detect 5s".to_owned(),
+            0,
+            "margin of 20 %, because the preset is from documentation",
+        ),
+        ("cockroachdb --nodes 3 --detect 6.5s".to_owned(), 0, "The margin is below 20 %"),
+        ("haproxy --nodes 2 --set fastinter=500ms".to_owned(), 0, "fastinter is not simulated"),
         ("haproxy --keep inter,fall --detect 1s".to_owned(), 1, "Your settings are not shown"),
     ] {
         let output = tune(&arguments);
@@ -235,7 +326,7 @@ fn the_answer_says_what_it_rests_on() {
 fn other_conditions_keep_the_faults_of_the_user() {
     let output =
         tune("first --nodes 30 --set faults=[{kind='pause',nodes='each',mtbf='3d',for='20s'}]").stdout;
-    assert!(output.contains("roughly: rack 300/month"), "{output}");
+    assert!(output.replace('\n', " ").contains("rack, busy and wan 300/month"), "{output}");
 }
 
 #[test]
@@ -270,7 +361,10 @@ fn invalid_searches_are_rejected() {
         ("first --over topology.interval=1s,2s", "--over have no effect without a goal"),
         ("first --keep interval", "--keep and --over have no effect without a goal"),
         ("haproxy --detect 9s --keep falls", "name one of inter, fall, rise"),
-        ("first --survive 0s", "--survive must be greater than 0s"),
+        ("first --survive 0s", "the length must be greater than 0s"),
+        ("first --survive freeze=9s", "it can be stall, pause, outage"),
+        ("first --false-positives 0.01/year", "estimated fault frequencies cannot show"),
+        ("haproxy --detect 9s --keep fall --over fall=2,3", "--keep says that it must not change"),
         ("first --messages 100", "write it like \"< 100/s\""),
         ("first --detect 9s --over topology.interval", "`=` is missing"),
         ("first --detect 9s --over topology.interval=1s..soon", "`soon` is not a value of topology.interval"),

@@ -173,3 +173,28 @@ fn the_suggested_timeout_leaves_out_the_time_of_the_confirmation() {
         assert!(output.contains(&format!("detector.timeout={timeout}")), "{output}");
     }
 }
+
+#[test]
+fn a_real_system_gets_advice_in_its_own_names() {
+    for (arguments, advice, line) in [
+        (
+            "kafka-consumer --set faults.1.scope=process",
+            "Try: --set session.timeout.ms=65000",
+            "\nsession.timeout.ms=65000",
+        ),
+        (
+            "kafka-consumer --set max.poll.interval.ms=30s",
+            "The application of n4 stalled",
+            "\nmax.poll.interval.ms=60000",
+        ),
+        (
+            "haproxy-http --set faults.0={kind='pause',nodes='n0',at='1m',for='20s'}",
+            "Try: --set fall=",
+            "default-server fall",
+        ),
+        ("kubernetes-node", "In this system", "node-monitor-grace-period=50s sets the timeout"),
+    ] {
+        let text = hbsim_ok(&format!("why {arguments} --nodes 6").split(' ').collect::<Vec<_>>()).stdout;
+        assert!(text.contains(advice) && text.contains(line) && !text.contains("detector."), "{text}");
+    }
+}

@@ -251,6 +251,10 @@ const LONG_TERM_STREAM: u64 = 1000;
 const CHANCES: [f64; 3] = [0.08, 0.2, 0.35];
 const MAX_FAULTS: u32 = 6;
 
+/// The settings that a user has, as multiples of the defaults, and the changes to them that are tried.
+const CURRENT_FACTORS: [f64; 6] = [1.0, 1.0, 1.0, 0.6, 1.5, 2.0];
+const CHANGED_FACTORS: [f64; 2] = [0.5, 3.0];
+
 /// A valid scenario.
 #[derive(Clone)]
 pub(crate) struct Generated {
@@ -290,6 +294,45 @@ impl Generated {
             }
         }
         generated
+    }
+
+    /// A small cluster of a real system on a quiet network, with random values for about half of its parameters.
+    pub(crate) fn of_preset(text: &str, seed: u64) -> Generated {
+        let mut table: Table = text.parse().expect("it is TOML");
+        table.remove("faults");
+        let mut choices = Choices::new(seed, 0);
+        merge(
+            &mut table,
+            choices.table(&format!("seed = {seed}\ncluster.nodes = 5\nconditions = {{ name = 'own' }}")),
+        );
+        let mut generated = Generated::read(table).expect("it needs no faults");
+        for position in 0..generated.parameters().len() {
+            let factor = choices.pick(&CURRENT_FACTORS);
+            generated = generated.with_parameter(position, factor).unwrap_or(generated);
+        }
+        generated
+    }
+
+    /// For each parameter of a real system: the same scenario with a smaller and with a larger value, if the system allows.
+    pub(crate) fn with_each_parameter_changed(&self) -> Vec<Generated> {
+        let changed = |position| CHANGED_FACTORS.map(|factor| self.with_parameter(position, factor));
+        (0..self.parameters().len()).flat_map(changed).flatten().collect()
+    }
+
+    fn parameters(&self) -> &[Value] {
+        self.table.get("parameters").and_then(Value::as_array).map_or(&[], Vec::as_slice)
+    }
+
+    /// The same with a multiple of the value of a parameter. One that is off gets a second or so.
+    fn with_parameter(&self, position: usize, factor: f64) -> Option<Generated> {
+        let parameter = &self.parameters()[position];
+        let name = parameter["name"].as_str().expect("a name");
+        let table = Value::Table(self.table.clone());
+        let written = name.split('.').try_fold(&table, |table, step| table.get(step));
+        let number = |value: &Value| value.as_float().or(value.as_integer().map(|whole| whole as f64));
+        let value = number(written.unwrap_or(&parameter["default"])).expect("a number");
+        let value = if value == 0.0 && factor > 1.0 { 1000.0 } else { value };
+        self.changed(&[], &format!("'{}' = {}", name.replace('.', "'.'"), (factor * value).ceil()))
     }
 
     /// The same scenario with another seed and longer runs.

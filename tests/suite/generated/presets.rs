@@ -1,17 +1,21 @@
-//! `hbsim tune` finds a setting whenever changing a single parameter of a real system meets the goal.
+//! From random settings of a real system, `hbsim tune` finds a change whenever a single parameter meets the goal. Its answer
+//! is short, and plain runs confirm it.
+
+use std::fs;
 
 use hbsim::internals::built_in;
 use serde_json::{Value, json};
 
-use crate::program::hbsim;
+use super::Generated;
+use super::promises::Recommendation;
+use crate::program::{hbsim_with_input, scratch, utf8};
 
-/// The changes of a parameter, as multiples of its default.
-const FACTORS: [f64; 2] = [0.5, 3.0];
 /// A goal is this much easier than what the changed setting delivers, because `tune` only tries round values.
 const SLACK: f64 = 1.15;
+const MAX_LINES: usize = 22;
 
 #[test]
-fn a_goal_that_one_changed_parameter_meets_gets_a_recommendation() {
+fn a_goal_that_one_changed_parameter_meets_gets_a_recommendation_that_holds() {
     check(|system| system == "aws-target");
 }
 
@@ -21,70 +25,74 @@ fn the_same_holds_for_all_other_systems() {
     check(|system| system != "aws-target");
 }
 
-/// `None` if the system refuses the settings.
-fn tune(system: &str, options: &[&str]) -> Option<Value> {
-    let output =
-        hbsim(&[&["tune", system, "--nodes", "5", "--in", "quiet", "--format", "json"], options].concat());
-    serde_json::from_str(&output.stdout).ok()
+/// The answer as text and as JSON.
+fn tune(generated: &Generated, goal: &[&str]) -> (String, Value) {
+    let out = scratch(&format!("tune-preset-{}", generated.seed())).join("out");
+    let output = hbsim_with_input(&generated.text(), &[&["tune", "-", "--out", utf8(&out)], goal].concat());
+    let result = fs::read_to_string(out.join("result.json")).expect(&output.stderr);
+    (output.stdout, serde_json::from_str(&result).expect("JSON"))
 }
 
 /// A review does not warn of too few heartbeats, but a search does. Then it offers its setting as an option.
-fn finds_setting(result: &Value) -> bool {
+fn found_setting(result: &Value) -> Option<Value> {
     let option = &result["excluded"];
     let lacks_only_heartbeats = option["warnings"] == json!(["the timeout covers fewer than 3 heartbeats"]);
-    result["recommendation"].is_object() || lacks_only_heartbeats && option["misses"] == json!([])
+    let option = (lacks_only_heartbeats && option["misses"] == json!([])).then_some(option);
+    Some(&result["recommendation"]).filter(|found| found.is_object()).or(option).cloned()
 }
 
-/// Arguments for `--set`, each of which changes one parameter of a system.
-fn changes(text: &str) -> Vec<String> {
-    let scenario: toml::Table = text.parse().expect("TOML");
-    let number = |value: &toml::Value| value.as_float().or(value.as_integer().map(|whole| whole as f64));
-    let of_parameter = |parameter: &toml::Value| {
-        let (name, default) =
-            (parameter["name"].as_str().expect("a name"), number(&parameter["default"]).expect("a number"));
-        FACTORS.map(|factor| format!("{name}={}", (factor * default).ceil()))
-    };
-    scenario
-        .get("parameters")
-        .and_then(toml::Value::as_array)
-        .into_iter()
-        .flatten()
-        .flat_map(of_parameter)
-        .collect()
+/// The goals that the changed settings meet without a warning, and the current ones miss.
+fn goals_between(current: &Value, changed: &Value) -> Vec<String> {
+    if changed["recommendation"]["warnings"] != json!([]) {
+        return Vec::new();
+    }
+    let seconds = |value: &Value| value.as_f64().unwrap_or(f64::INFINITY);
+    let [before, after] = [current, changed].map(|review| seconds(&review["current"]["detection"]["high"]));
+    let mut goals =
+        Vec::from_iter((SLACK * after < before).then(|| format!("--detect={:.3}s", SLACK * after)));
+    for (goal, kinds) in [("", &["stall", "pause", "outage"][..]), ("stall ", &["stall"])] {
+        let survived = |review: &Value| {
+            let of_kinds = kinds.iter().map(|kind| seconds(&review["current"][format!("survives_{kind}_s")]));
+            of_kinds.fold(f64::INFINITY, f64::min)
+        };
+        let (before, after) = (survived(current), survived(changed) / SLACK);
+        goals.extend((after > before && after.is_finite()).then(|| format!("--survive={goal}{after:.3}s")));
+    }
+    goals
 }
 
 fn check(is_checked: fn(&str) -> bool) {
-    let (mut goals_with_change, mut failures) = (0, Vec::new());
-    for system in
-        built_in::all_scenarios().filter(|one| one.path.starts_with("systems/") && is_checked(one.name()))
-    {
-        let Some(default) = tune(system.name(), &[]) else { continue };
-        let figures = |review: &Value| {
-            let survived = ["survives_pause_s", "survives_outage_s"]
-                .map(|key| review["current"][key].as_f64().unwrap_or(f64::INFINITY));
-            (
-                review["current"]["detection"]["high"].as_f64().unwrap_or(f64::INFINITY),
-                survived[0].min(survived[1]),
-            )
-        };
-        let (usual_detection, usual_survival) = figures(&default);
-        for change in changes(system.text) {
-            let Some(review) = tune(system.name(), &["--set", &change]) else { continue };
-            if review["recommendation"]["warnings"].as_array().is_none_or(|warnings| !warnings.is_empty()) {
-                continue;
-            }
-            let (detection, survival) = figures(&review);
-            let (detection, survival) = (detection * SLACK, survival / SLACK);
-            let faster = (detection < usual_detection).then(|| format!("--detect={detection:.3}s"));
-            let safer = (survival > usual_survival && survival.is_finite())
-                .then(|| format!("--survive={survival:.3}s"));
-            for goal in faster.into_iter().chain(safer) {
-                goals_with_change += 1;
-                if !finds_setting(&tune(system.name(), &[&goal]).expect("an answer")) {
-                    failures.push(format!("{} {goal}, although {change} meets it", system.name()));
-                }
+    let (mut goals, mut failures) = (0, Vec::new());
+    let systems = (0..).zip(built_in::all_scenarios().filter(|one| one.path.starts_with("systems/")));
+    for (seed, system) in systems.filter(|(_, system)| is_checked(system.name())) {
+        let generated = Generated::of_preset(system.text, seed);
+        let (_, review) = tune(&generated, &[]);
+        for changed in generated.with_each_parameter_changed() {
+            for goal in goals_between(&review, &tune(&changed, &[]).1) {
+                goals += 1;
+                let (text, result) = tune(&generated, &[&goal]);
+                let recommendation =
+                    found_setting(&result).map(|json| Recommendation { generated: generated.clone(), json });
+                let problem = match recommendation.map(|found| found.try_times()) {
+                    None => Some("has no recommendation".to_owned()),
+                    Some(_) if text.lines().count() > MAX_LINES => Some("has too many lines".to_owned()),
+                    Some(promises) => {
+                        promises.into_iter().find(|(_, is_kept)| !is_kept).map(|(what, _)| what)
+                    }
+                };
+                let [now, better] =
+                    [&generated, &changed].map(|one| one.scenario.lines_to_paste().join("; "));
+                failures.extend(
+                    problem
+                        .map(|problem| format!("{goal}: {problem}\nfrom: {now}\nmet by: {better}\n{text}")),
+                );
             }
         }
     }
-    assert!(goals_with_change > 0 && failures.is_empty(), "{goals_with_change} goals: {failures:#?}");
+    assert!(
+        goals > 0 && failures.is_empty(),
+        "{} of {goals} goals:\n{}",
+        failures.len(),
+        failures.join("\n")
+    );
 }

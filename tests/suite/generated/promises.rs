@@ -61,9 +61,9 @@ struct Promise {
 }
 
 /// A recommendation of `tune`, and the scenario that it is for.
-struct Recommendation {
-    generated: Generated,
-    json: Value,
+pub(super) struct Recommendation {
+    pub generated: Generated,
+    pub json: Value,
 }
 
 /// There are none if `tune` finds no setting, or says that the cluster does not work.
@@ -80,17 +80,24 @@ fn try_promises(generated: &Generated) -> Vec<Promise> {
     if recommendation.json.is_null() {
         return Vec::new();
     }
-    let promises = [
-        recommendation.try_detection(),
-        recommendation.try_survival("survives_pause_s", "kind = 'pause', nodes"),
-        recommendation.try_survival("survives_outage_s", "kind = 'partition', isolate"),
-        recommendation.try_rate(),
-    ];
+    let promises = recommendation.try_times().into_iter().chain(recommendation.try_rate());
     let seed = recommendation.generated.seed();
-    promises.into_iter().flatten().map(|(what, is_kept)| Promise { seed, what, is_kept }).collect()
+    promises.map(|(what, is_kept)| Promise { seed, what, is_kept }).collect()
 }
 
 impl Recommendation {
+    /// Each promised time in words, and whether plain runs keep it.
+    pub(super) fn try_times(&self) -> Vec<(String, bool)> {
+        let stall = || self.try_survival("survives_stall_s", "kind = 'pause', scope = 'application', nodes");
+        let promises = [
+            self.try_detection(),
+            self.json["survives_stall_s"].is_number().then(stall).flatten(),
+            self.try_survival("survives_pause_s", "kind = 'pause', nodes"),
+            self.try_survival("survives_outage_s", "kind = 'partition', isolate"),
+        ];
+        promises.into_iter().flatten().collect()
+    }
+
     /// A scenario with the recommended settings and another seed, and with further settings.
     fn scenario(&self, generated: &Generated, added: &str) -> Option<Scenario> {
         let settings = self.json["set"].as_array().expect("a list").iter().filter_map(Value::as_str);

@@ -119,7 +119,7 @@ def tune(
 ) -> Results:
     """Reviews the interval and the timeout, and recommends others if they miss a goal.
 
-    hbsim.tune("kafka-consumer", detect="< 40s", false_positives="< 1/quarter")
+    hbsim.tune("kafka-consumer", detect="< 90s", false_positives="< 1/month")
 
     The column `setting` names the rows, such as "recommendation" and "current". If no setting meets all goals, there
     is no recommendation, and `missed_goal` is true. `changes` are the settings that you have.
