@@ -27,7 +27,7 @@ use crate::base::units::numbers::sort_by_number;
 use crate::base::units::range::MinMax;
 use crate::engine::control::RunControl;
 use crate::model::faults::FaultConfig;
-use crate::model::metrics::{LongTermRate, Metric, RateCause, RateSource};
+use crate::model::metrics::{Disturbance, LongTermRate, Metric, RateCause, RateSource};
 use crate::model::scenario::Scenario;
 use classes::{COINCIDING_FAULTS, FaultClass};
 pub(crate) use cost::SamplingCost;
@@ -171,7 +171,7 @@ impl<'a> FaultSampler<'a> {
         let (mut classes, left_out) =
             self.fault_classes(if is_counted { &frequent } else { &[] }, negligible)?;
         for class in &mut classes {
-            self.add_runs(class, FIRST_FAULT_RUNS, is_counted)?;
+            self.add_runs(class, FIRST_FAULT_RUNS - class.runs(), is_counted)?;
         }
 
         let mut extrapolated = None;
@@ -303,14 +303,21 @@ impl<'a> FaultSampler<'a> {
 
     /// The longest fault that is simulated.
     fn longest_trial(&self) -> f64 {
-        let usual =
-            self.within(LONGEST_TRIAL, self.trials.affordable_in_fault(SHARE_OF_RUN * self.effort.usual));
-        usual.max(self.stall_limit() + self.trials.spacing.reaction)
+        self.within(LONGEST_TRIAL, self.trials.affordable_in_fault(SHARE_OF_RUN * self.effort.usual))
     }
 
-    /// How long a stall must last before the timeout even starts.
-    fn stall_limit(&self) -> f64 {
-        self.scenario.stall_noticed_after().unwrap_or_default().seconds()
+    /// The length from which a node leaves, if the exposure is a stall and there is such a limit.
+    fn stall_limit(&self, exposure: usize) -> Option<f64> {
+        let is_stall = self.exposures[exposure].disturbance() == Some(Disturbance::Stall);
+        Some(self.scenario.topology_properties().stall_limit.filter(|_| is_stall)?.seconds())
+    }
+
+    /// Whether a first look at the usual classes would take several times the usual effort.
+    fn is_slow(&self) -> bool {
+        /// About so many runs fit into that effort otherwise.
+        const FEW_RUNS: f64 = 32.0;
+        self.trials.affordable(Effort::FULL.usual)
+            < FEW_RUNS * (self.trials.spacing.warmup + self.trials.spacing.reaction)
     }
 
     /// The length of a stretch of ordinary time.

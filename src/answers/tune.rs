@@ -92,6 +92,9 @@ fn answer(tuning: &Tuning) -> String {
             format!("No {which} is shown to {} {conditions}.", goals_text(tuning, named))
         }
     }];
+    if tuning.is_cut_short {
+        sentences.push("The search ended early to save time; with fewer nodes, it tries more.".to_owned());
+    }
     sentences.extend(not_working_sentence(tuning));
     if tuning.advice == Advice::Change && goals.detection.is_none() {
         sentences.push(detection_sentence(tuning));
@@ -341,8 +344,13 @@ fn elsewhere_sentence(tuning: &Tuning) -> Option<String> {
     };
     let rates: Vec<String> = texts.chunk_by(|one, other| one.1 == other.1).map(of_equal).collect();
     let without = if scenario.has_own_network() { ", without the scenario's own network" } else { "" };
-    (!rates.is_empty())
-        .then(|| format!("Estimated false positives elsewhere{without}: {}.", rates.join(", ")))
+    match rates.is_empty() {
+        true => (chosen.risks.is_expensive() && scenario.has_estimated_faults() && is_about_rates(tuning))
+            .then(|| {
+                "Other conditions can give very different rates. They are left out to save time.".to_owned()
+            }),
+        false => Some(format!("Estimated false positives elsewhere{without}: {}.", rates.join(", "))),
+    }
 }
 
 /// Why the goals are missed, and what it would take.

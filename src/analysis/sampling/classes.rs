@@ -4,13 +4,14 @@ use super::exposure::Exposure;
 use super::log_series::LogSeries;
 use super::ordinary_time::{HarmlessFaults, OrdinaryTime};
 use super::trials::{RunKey, Trial};
-use super::{FaultSampler, NEGLIGIBLE};
+use super::{FIRST_FAULT_RUNS, FaultSampler, NEGLIGIBLE};
 use crate::analysis::theory::is_overloaded;
 use crate::base::error::Error;
 use crate::base::statistics::{self, Bounds, WeightedSamples};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
 use crate::engine::protocol::Latency;
+use crate::engine::protocol::cluster::NodeRole;
 use crate::engine::rng::Random;
 use crate::model::faults::{FaultConfig, FaultTiming, Recurrence};
 use crate::model::latencies::LatencyDistribution;
@@ -27,8 +28,18 @@ const CLEARLY_HARMLESS: f64 = 0.7;
 const NEARLY_HARMLESS: f64 = 3.0;
 /// No class ends below this share of an interval. Shorter faults hit at most one heartbeat, and rarely.
 const SHORTEST_CLASS: f64 = 0.25;
-/// The last class begins where this share of the harmful faults is longer.
-const SHARE_IN_TAIL: f64 = 0.001;
+
+/// How finely harmful lengths are divided. Coarse classes give the same rate with fewer runs, but a wider interval.
+#[derive(Clone, Copy)]
+struct Resolution {
+    /// The ends of the first classes are powers of 2, with exponents that are multiples of this.
+    exponent_step: f64,
+    /// The last class begins where this share of the harmful faults is longer.
+    share_in_tail: f64,
+}
+
+const FINE: Resolution = Resolution { exponent_step: 0.5, share_in_tail: 0.001 };
+const COARSE: Resolution = Resolution { exponent_step: 1.0, share_in_tail: 0.1 };
 
 /// Similar faults, and what their trials have shown.
 pub(super) struct FaultClass {
@@ -92,6 +103,13 @@ pub(super) struct Results {
     cost: f64,
 }
 
+impl Results {
+    /// Harmless trials that were simulated for another purpose.
+    fn without_effect(trials: usize) -> Results {
+        Results { means: vec![0.0; FIRST_FAULT_RUNS], trials, ..Results::default() }
+    }
+}
+
 impl FaultClass {
     pub(super) fn runs(&self) -> usize {
         self.results.means.len()
@@ -146,7 +164,7 @@ impl FaultClass {
 
     /// How much further runs narrow the interval, relative to their cost.
     pub(super) fn gain(&self) -> f64 {
-        self.samples().doubt() / self.results.cost
+        if self.results.cost > 0.0 { self.samples().doubt() / self.results.cost } else { 0.0 }
     }
 
     /// How much higher its part of the rate can be, because a log shows only a few of its events.
@@ -303,7 +321,8 @@ impl FaultSampler<'_> {
         recurrence: &Recurrence,
         exposure: usize,
     ) -> Result<Vec<FaultClass>, Error> {
-        let (lengths, longest) = (&recurrence.lengths, self.longest_trial());
+        let (lengths, longest) =
+            (&recurrence.lengths, self.stall_limit(exposure).unwrap_or(0.0) + self.longest_trial());
         // A long failure is rightly detected, but a short one may only be when it is over. So no length of these is sure.
         let is_short_failure =
             self.scenario.faults[fault].is_failure() && lengths.quantile(0.5) < self.trials.spacing.reaction;
@@ -313,7 +332,12 @@ impl FaultSampler<'_> {
             lengths,
             survived,
             MinMax { min: self.scenario.time_scale().gap * SHORTEST_CLASS, max: longest },
+            if self.is_slow() { COARSE } else { FINE },
         );
+        // A shorter fault of a member does no more harm, so the trials that found what is survived can stand for it.
+        let is_proven = self.is_slow()
+            && self.effort.proof > 0.0
+            && self.exposures[exposure].role == Some(NodeRole::Member);
         let class = |ends: &[f64]| {
             let range = MinMax { min: ends[0], max: ends[1] };
             let parts =
@@ -332,7 +356,10 @@ impl FaultSampler<'_> {
                 },
                 key,
                 is_survived: range.max <= survived,
-                results: Results::default(),
+                results: match is_proven && range.max <= survived {
+                    true => Results::without_effect(self.trials_of_proof()),
+                    false => Results::default(),
+                },
             }
         };
         Ok(edges.windows(2).map(class).filter(|class| class.rate > 0.0).collect())
@@ -379,19 +406,25 @@ impl FaultSampler<'_> {
 }
 
 /// The lengths between the classes. Just above what is `survived`, the effect changes most, so the classes are narrow.
-/// Their ends are powers of the square root of 2 there, and grow fourfold later. The last class has the whole tail.
-fn edges(lengths: &LatencyDistribution, survived: f64, simulated: MinMax) -> Vec<f64> {
+/// Later their ends grow fourfold. The last class has the whole tail.
+fn edges(
+    lengths: &LatencyDistribution,
+    survived: f64,
+    simulated: MinMax,
+    resolution: Resolution,
+) -> Vec<f64> {
+    let Resolution { exponent_step, share_in_tail } = resolution;
     let first = survived.clamp(simulated.min, simulated.max);
     let mut edges = vec![0.0, CLEARLY_HARMLESS * first.min(survived), first.min(survived)];
-    let mut exponent = (2.0 * libm::log2(first)).floor() / 2.0;
+    let mut exponent = (libm::log2(first) / exponent_step).floor() * exponent_step;
     loop {
         exponent = if libm::exp2(exponent) < NEARLY_HARMLESS * first {
-            exponent + 0.5
+            exponent + exponent_step
         } else {
             exponent.floor() + 2.0
         };
         let edge = libm::exp2(exponent);
-        if edge > simulated.max || lengths.tail(edge) <= SHARE_IN_TAIL * lengths.tail(first) {
+        if edge > simulated.max || lengths.tail(edge) <= share_in_tail * lengths.tail(first) {
             edges.push(f64::INFINITY);
             return edges;
         }

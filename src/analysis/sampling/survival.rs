@@ -5,6 +5,7 @@ use super::trials::{RunKey, Spacing};
 use super::{FaultSampler, LONGEST_TRIAL};
 use crate::base::error::Error;
 use crate::base::units::numbers::round_to_two_digits;
+use crate::base::units::time::Span;
 use crate::engine::protocol::cluster::NodeRole;
 use crate::model::metrics::{Disturbance, Survival};
 use crate::model::topologies::DetectionModel;
@@ -64,7 +65,11 @@ impl FaultSampler<'_> {
         exposures.retain(|exposure| kind.is_none() || self.exposures[*exposure].disturbance() == kind);
         for trials in [1, self.trials_of_proof()] {
             for &exposure in &exposures {
-                if self.is_harmful(exposure, length * length_at(1), trials)? {
+                let is_harmful = match self.stall_limit(exposure) {
+                    Some(limit) => length >= limit,
+                    None => self.is_harmful(exposure, length * length_at(1), trials)?,
+                };
+                if is_harmful {
                     return Ok(false);
                 }
             }
@@ -89,7 +94,10 @@ impl FaultSampler<'_> {
 
     /// The longest harmless length of an exposure; infinite if none was harmful.
     pub(super) fn survived(&mut self, exposure: usize) -> Result<f64, Error> {
-        if self.effort.proof == 0.0 {
+        if let Some(limit) = self.stall_limit(exposure) {
+            // Nothing in the engine notices a shorter stall, and trials of minutes would take long.
+            self.survived.insert(exposure, (Span::from_seconds(limit) - Span::NANOSECOND).seconds());
+        } else if self.effort.proof == 0.0 {
             let scale = self.scenario.time_scale();
             self.survived.insert(exposure, (scale.timeout - scale.gap).max(0.0));
         } else if !self.survived.contains_key(&exposure) {
@@ -114,7 +122,7 @@ impl FaultSampler<'_> {
     }
 
     /// How many trials must show that a length is harmless.
-    fn trials_of_proof(&self) -> usize {
+    pub(super) fn trials_of_proof(&self) -> usize {
         let Spacing { warmup, reaction, .. } = self.trials.spacing;
         if warmup > SLOW_LEARNING * reaction {
             return TRIALS_AFTER_SLOW_LEARNING;
@@ -129,12 +137,9 @@ impl FaultSampler<'_> {
         let (scale, reaction) = (self.scenario.time_scale(), self.trials.spacing.reaction);
         let is_member = self.exposures[exposure].role == Some(NodeRole::Member);
         let stride = if is_member { STRIDE_FOR_MEMBERS } else { 1 };
-        let is_stall = self.exposures[exposure].disturbance() == Some(Disturbance::Stall);
-        let stall_limit = Some(self.stall_limit()).filter(|limit| is_stall && *limit > 0.0);
-        let expected = stall_limit.unwrap_or(scale.timeout - scale.gap);
-        let mut step = step_below(FIRST_SHARE * expected.max(SHORTEST_SHARE * scale.gap));
+        let mut step = step_below(FIRST_SHARE * (scale.timeout - scale.gap).max(SHORTEST_SHARE * scale.gap));
         step -= step.rem_euclid(stride);
-        while length_at(step) <= LONGEST_TRIAL.min * reaction.max(stall_limit.unwrap_or(0.0)) {
+        while length_at(step) <= LONGEST_TRIAL.min * reaction {
             if self.is_harmful(exposure, length_at(step), 1)? {
                 return Ok(Some(step));
             }

@@ -152,6 +152,11 @@ impl<'a> Assessor<'a> {
         Assessor { settings, goals, evaluator, detections, risks, survivals, baselines }
     }
 
+    /// The setting that the scenario has.
+    pub(super) fn current(&self) -> Result<Setting, Error> {
+        self.settings.unchanged()
+    }
+
     pub(super) fn candidate(&mut self, setting: &Setting) -> Result<Candidate, Error> {
         self.candidate_with(setting, Precision::Full)
     }
@@ -173,6 +178,15 @@ impl<'a> Assessor<'a> {
         remembered(&mut self.detections, setting.assignments.clone(), || {
             detection::simulate(self.settings, setting, &self.goals, self.evaluator)
         })
+    }
+
+    /// Whether the search for a rate has taken so long that it should end with what it has.
+    pub(super) fn has_spent_enough(&self) -> bool {
+        /// In estimated seconds of CPU time. With the rest of an answer, that is about a minute.
+        const BUDGET: f64 = 12.0;
+        let costs =
+            self.risks.values().map(|risks| risks.cost).chain(self.detections.values().map(|one| one.cost));
+        self.goals.false_positives.is_some() && costs.sum::<f64>() > BUDGET
     }
 
     /// The false positives per second that the goal allows.

@@ -4,6 +4,7 @@ use super::assessment::Evaluator;
 use super::failure_experiment::{FailureExperiment, lasting_faults};
 use super::goals::{DetectionGoal, Goals};
 use super::settings::{Setting, Settings};
+use crate::analysis::cost::RunCost;
 use crate::analysis::theory::Prediction;
 use crate::base::error::Error;
 use crate::base::statistics::{self, Bounds, observations_to_bound};
@@ -40,6 +41,8 @@ pub(crate) struct Detection {
     pub undetected: f64,
     /// The mean time until requests succeed again, if there are clients. It is infinite if they never do.
     pub failover: Option<f64>,
+    /// The estimated CPU time that it took, in seconds.
+    pub cost: f64,
 }
 
 /// Simulates enough crashes to judge a goal.
@@ -83,8 +86,11 @@ fn simulate_failures(
     evaluator: &mut dyn Evaluator,
 ) -> Result<Detection, Error> {
     let goal = &goals.detection_or_default();
+    let mut cost = 0.0;
     let mut simulate = |experiment: FailureExperiment| -> Result<Detection, Error> {
-        Ok(Detection::of(&evaluator.runs(experiment.in_scenario(scenario))?, goal, failure))
+        let scenario = experiment.in_scenario(scenario);
+        cost += RunCost::of(&scenario).seconds(scenario.replications, 1);
+        Ok(Detection { cost, ..Detection::of(&evaluator.runs(scenario)?, goal, failure) })
     };
     let count = match goal.statistic {
         Statistic::Quantile(level @ ..1.0) => observations_to_bound(level).max(MIN_CRASHES),
@@ -187,6 +193,6 @@ impl Detection {
             .first()
             .and_then(|run| run.clients.as_ref())
             .map(|_| Estimates::of(records).value(Metric::FailoverMean).unwrap_or(f64::INFINITY));
-        Detection { failure, time: estimate.into(), crashes: all.len(), undetected, failover }
+        Detection { failure, time: estimate.into(), crashes: all.len(), undetected, failover, cost: 0.0 }
     }
 }

@@ -62,6 +62,8 @@ pub(crate) struct Tuning {
     /// Without a recommendation: a setting that has warnings or changes a value of `--keep`. It meets all goals, or at least
     /// that for the detection time.
     pub excluded: Option<Candidate>,
+    /// Without a recommendation: whether some settings were not tried, because that would take too long.
+    pub is_cut_short: bool,
     /// The false positives of the chosen setting in other conditions, by their name.
     pub elsewhere: Vec<(&'static str, LongTermRate)>,
 }
@@ -120,6 +122,7 @@ pub(crate) fn tune(
         assessor: Assessor::new(settings, goals, evaluator),
         nearest: None,
         nearest_interval: None,
+        is_cut_short: false,
     };
     let current = search.assessor.candidate(&settings.unchanged()?)?;
     let mut precision = Precision::Full;
@@ -150,10 +153,12 @@ pub(crate) fn tune(
         for_stall: None,
         slower: None,
         excluded: None,
+        is_cut_short: false,
         elsewhere: Vec::new(),
     };
     if !tuning.meets_goals() && goals.count() > 0 {
         search.add_options(&mut tuning, unrestricted)?;
+        tuning.is_cut_short = search.is_cut_short;
     }
     if tuning.depends_on_kind_of_fault() && settings.current.stall_noticed_after().is_some() {
         tuning.for_stall = search.for_stall(&tuning.current)?;
@@ -168,6 +173,7 @@ struct Search<'a> {
     nearest: Option<Nearest>,
     /// The interval with which a preferred setting was fast enough and missed the other goals least.
     nearest_interval: Option<Option<f64>>,
+    is_cut_short: bool,
 }
 
 /// The best setting so far among those that miss a goal.
@@ -186,6 +192,12 @@ impl Search<'_> {
             self.note(Nearest { setting: current.setting.clone(), is_too_slow: false, distance });
         }
         self.best_change(current)
+    }
+
+    /// Whether the search should give up. It always tries the current interval with the timeout that the rule prefers.
+    fn gives_up(&mut self) -> bool {
+        self.is_cut_short |= self.assessor.has_spent_enough();
+        self.is_cut_short
     }
 
     /// The setting for a stall of the length that the goal names. That can be the current one.
@@ -280,7 +292,9 @@ impl Search<'_> {
     /// A recommendation among settings in which a single parameter varies.
     fn only_changing(&mut self, alone: Settings) -> Result<Option<Setting>, Error> {
         // A rate takes long to find, and a parameter that changes no time is unlikely to be the answer.
-        if self.goals.false_positives.is_some() && !changes_time(&alone, |scale| scale.longest_timeout) {
+        if self.goals.false_positives.is_some() && !changes_time(&alone, |scale| scale.longest_timeout)
+            || self.gives_up()
+        {
             return Ok(None);
         }
         self.among(alone, |search| {
@@ -320,7 +334,7 @@ impl Search<'_> {
 
     fn advisable(&mut self) -> Result<Option<Setting>, Error> {
         match self.find(Choice::Preferred)? {
-            None if self.goals.detection.is_some() => self.find(Choice::Advisable),
+            None if self.goals.detection.is_some() && !self.gives_up() => self.find(Choice::Advisable),
             found => Ok(found),
         }
     }
@@ -328,10 +342,10 @@ impl Search<'_> {
     /// Adds what it would take to meet the goals.
     fn add_options(&mut self, tuning: &mut Tuning, unrestricted: Option<&Settings>) -> Result<(), Error> {
         let mut excluded = None;
-        if let Some(unrestricted) = unrestricted {
+        if let Some(unrestricted) = unrestricted.filter(|_| !self.gives_up()) {
             excluded = self.among(unrestricted.clone(), |search| search.best_change(&tuning.current))?;
         }
-        if excluded.is_none() && tuning.advice == Advice::NoSetting {
+        if excluded.is_none() && tuning.advice == Advice::NoSetting && !self.gives_up() {
             let found = self.find(Choice::Valid)?;
             let is_too_slow = tuning.chosen.meets(GoalKind::Detection, &self.goals) == Some(false);
             let faster = self.nearest.take().filter(|nearest| is_too_slow && !nearest.is_too_slow);
@@ -389,6 +403,7 @@ impl Search<'_> {
             if heartbeats >= PLENTY_OF_HEARTBEATS
                 && shortfall > CLEAR_FOR_RATES
                 && shortfall > TOO_LITTLE_PROGRESS * before
+                || self.gives_up()
             {
                 break;
             }
@@ -493,12 +508,21 @@ impl Search<'_> {
         // A much longer timeout only seems fast enough if living nodes are marked down already.
         let plausible = timeouts.partition_point(|setting| expected(setting) <= TIMES_GOAL * limit);
         let (mut open, mut correction) = (0..plausible.max(1).min(timeouts.len()), 1.0);
+        let current = self.assessor.candidate(&self.assessor.current()?)?;
+        let trusts_guess = current.risks.is_expensive();
+        if trusts_guess && current.detection.time.high.is_finite() {
+            correction = current.detection.time.high / expected(&current.setting);
+        }
         for attempt in 0.. {
             if open.is_empty() {
                 break;
             }
             let guess =
                 timeouts.partition_point(|setting| correction * expected(setting) <= limit).saturating_sub(1);
+            // In a large cluster, it is not worth a simulation to show that the next timeout is too long.
+            if trusts_guess && guess < open.start {
+                break;
+            }
             let next = if attempt < GUESSES {
                 guess.clamp(open.start, open.end - 1)
             } else {
@@ -523,6 +547,10 @@ impl Search<'_> {
         let first = timeouts.partition_point(|setting| timeout(setting) < shortest);
         let mut open = first.min(timeouts.len().saturating_sub(1))..timeouts.len();
         while !open.is_empty() {
+            // With a goal for the detection time, this only looks for an option or for a wider margin.
+            if self.goals.detection.is_some() && self.gives_up() {
+                return Ok(None);
+            }
             // Long timeouts take long to simulate, so the search works its way up.
             let near = timeouts
                 .partition_point(|setting| timeout(setting) <= LARGEST_STEP * timeout(&timeouts[open.start]));
