@@ -51,6 +51,9 @@ pub(crate) fn tuning_report(tuning: &Tuning) -> Report {
         details: vec![Section::new("Causes of false positives", chart(tuning).map(Block::Chart))],
         // The playground has fields for the goals, and shows no footer.
         footer: Vec::from_iter((tuning.goals.count() == 0).then(|| HOW_TO_ADD_GOALS.to_owned())),
+        warnings: Some(Vec::from_iter(scenario.notes_on_ignored_settings()))
+            .filter(|notes| notes.len() > 1)
+            .unwrap_or_default(),
         missed_goal: !tuning.meets_goals(),
         data: data::table(tuning),
         ..Report::default()
@@ -69,6 +72,9 @@ fn answer(tuning: &Tuning) -> String {
     let missed = chosen.misses(goals);
     let mut sentences = vec![match tuning.advice {
         Advice::Keep if goals.count() == 0 => review(tuning),
+        Advice::Keep if !scenario.ignored_settings().is_empty() => {
+            format!("Your settings meet {all_goals} {conditions}, as far as they are simulated.")
+        }
         Advice::Keep if chosen.setting.known_problems().is_empty() => {
             format!("Keep your settings. They meet {all_goals} {conditions}.")
         }
@@ -108,7 +114,7 @@ fn answer(tuning: &Tuning) -> String {
         sentences
             .extend(chosen.setting.known_problems().iter().map(|warning| format!("Warning: {warning}.")));
     }
-    sentences.extend(scenario.notes_on_ignored_settings().map(|note| note + "."));
+    sentences.extend(ignored_sentence(scenario));
     if tuning.advice != Advice::Keep && goals.count() > 0 && lacks_settings(scenario) {
         sentences.push("The real system has no settings for these values.".to_owned());
     }
@@ -118,6 +124,15 @@ fn answer(tuning: &Tuning) -> String {
     // The detection time and what is survived need no estimates.
     sentences.retain(|sentence| sentence != ESTIMATED || is_about_rates(tuning));
     sentences.join(" ")
+}
+
+/// Several notes would be too long for a headline. They are warnings beside it.
+fn ignored_sentence(scenario: &Scenario) -> Option<String> {
+    match &Vec::from_iter(scenario.notes_on_ignored_settings())[..] {
+        [] => None,
+        [note] => Some(format!("{note}.")),
+        _ => Some(format!("Not simulated: {}.", scenario.ignored_settings().join(", "))),
+    }
 }
 
 fn is_about_rates(Tuning { goals, .. }: &Tuning) -> bool {
@@ -146,7 +161,7 @@ fn margin_sentence(tuning: &Tuning) -> Option<String> {
             is_changed.then(|| format!("It leaves less than {margin} of the detection goal as a margin."))
         }
         (true, false) => is_changed.then(|| format!("It has a margin of {margin}, because {reason}.")),
-        (false, false) => Some(format!("The margin is below {margin}, although {reason}.")),
+        (false, false) => Some(format!("The margin is below {margin}. Test that, because {reason}.")),
     }
 }
 
@@ -218,6 +233,10 @@ fn detection_sentence(tuning: &Tuning) -> String {
         f64::INFINITY => never_detected(tuning),
         time if detection.failure == Failure::Hang => {
             format!("A hung node is detected within {} (p99).", short_duration(time))
+        }
+        // The observer would die with the machine.
+        time if tuning.scenario.members.one_host => {
+            format!("A process that does not reply is detected within {} (p99).", short_duration(time))
         }
         time => format!("A dead machine is detected within {} (p99).", short_duration(time)),
     }
@@ -338,17 +357,21 @@ fn elsewhere_sentence(tuning: &Tuning) -> Option<String> {
         };
         rate_text(tuning, rate.per_s.value * factor) + &reason
     };
-    let texts: Vec<(&str, String)> = elsewhere.iter().map(|(name, rate)| (*name, text(rate))).collect();
+    let mut texts: Vec<(&str, String)> = elsewhere.iter().map(|(name, rate)| (*name, text(rate))).collect();
+    let in_order = texts.clone();
+    texts.sort_by_key(|(_, text)| in_order.iter().position(|(_, first)| first == text));
     let of_equal = |equal: &[(&str, String)]| {
         format!("{} {}", list_text(&Vec::from_iter(equal.iter().map(|(name, _)| *name))), equal[0].1)
     };
     let rates: Vec<String> = texts.chunk_by(|one, other| one.1 == other.1).map(of_equal).collect();
     let without = if scenario.has_own_network() { ", without the scenario's own network" } else { "" };
     match rates.is_empty() {
-        true => (chosen.risks.is_expensive() && scenario.has_estimated_faults() && is_about_rates(tuning))
-            .then(|| {
-                "Other conditions can give very different rates. They are left out to save time.".to_owned()
-            }),
+        true => ((chosen.risks.is_expensive() || tuning.is_cut_short)
+            && scenario.has_estimated_faults()
+            && is_about_rates(tuning))
+        .then(|| {
+            "Other conditions can give very different rates. They are left out to save time.".to_owned()
+        }),
         false => Some(format!("Estimated false positives elsewhere{without}: {}.", rates.join(", "))),
     }
 }

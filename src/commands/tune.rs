@@ -73,12 +73,16 @@ impl TuneCommand {
     }
 
     /// Adds what the same command would say with another `--in`, unless the conditions are the user's own, or that
-    /// takes too long.
+    /// takes too long. Two answers leave no room for it.
     fn add_other_conditions(&self, tuning: &mut Tuning, steps: &mut Steps<'_>) -> Result<(), Error> {
         let own = tuning.scenario.conditions.as_ref().map_or("", |conditions| &conditions.name);
+        let has_two_answers =
+            tuning.for_stall.as_ref().is_some_and(|other| !other.setting.assignments.is_empty());
         let misses_rate = tuning.chosen.meets(GoalKind::FalsePositives, &self.goals) == Some(false);
         if !(tuning.meets_goals() || misses_rate)
             || tuning.chosen.risks.is_expensive()
+            || tuning.is_cut_short
+            || has_two_answers && self.goals.false_positives.is_none()
             || built_in::find_conditions(own).is_none()
         {
             return Ok(());

@@ -142,6 +142,7 @@ const STORES: &[Row] = &[
 const NETWORKS: &[Row] = &[
     ("haproxy", &[], 40, Cluster, Bounds(4.0, 5.0, 6.0)),
     ("haproxy", &["faults.0.connections=time-out"], 40, Cluster, Bounds(10.0, 11.0, 12.0)),
+    ("haproxy", &["fastinter=500"], 40, Cluster, Bounds(1.0, 2.0, 3.0)),
     ("haproxy-http", &[], 40, Cluster, Bounds(4.0, 5.0, 6.0)),
     // A connection fails after inter, and a reply after the timeout of the check.
     (

@@ -183,7 +183,7 @@ impl<'a> Assessor<'a> {
     /// Whether the search for a rate has taken so long that it should end with what it has.
     pub(super) fn has_spent_enough(&self) -> bool {
         /// In estimated seconds of CPU time. With the rest of an answer, that is about a minute.
-        const BUDGET: f64 = 12.0;
+        const BUDGET: f64 = 10.0;
         let costs =
             self.risks.values().map(|risks| risks.cost).chain(self.detections.values().map(|one| one.cost));
         self.goals.false_positives.is_some() && costs.sum::<f64>() > BUDGET

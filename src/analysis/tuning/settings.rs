@@ -186,7 +186,7 @@ impl Settings {
 
     /// The same with the changes of a setting in all of them.
     pub(super) fn after(&self, setting: &Setting) -> Settings {
-        Settings { decided: setting.assignments.clone(), ..self.clone() }
+        Settings { current: setting.scenario.clone(), decided: setting.assignments.clone(), ..self.clone() }
     }
 
     /// The first round value of a parameter with which a stall of this length goes unnoticed, if the current one is too short.
@@ -200,19 +200,20 @@ impl Settings {
     }
 
     /// The smallest change of one parameter of a real system that `helps`. Only round values count that make the system
-    /// wait longer, and the timeout comes first.
+    /// wait longer. Of changes to equally many values, that of the timeout is preferred.
     pub(crate) fn first_that_helps(&self, helps: impl Fn(&Setting) -> bool) -> Option<Setting> {
         let waits =
             |scenario: &Scenario| (scenario.time_scale().longest_timeout, scenario.stall_noticed_after());
         let current = waits(&self.current);
         let all =
             [self.single_parameters(Some(ParameterRole::Timeout)), self.single_parameters(None)].concat();
-        all.iter().find_map(|alone| {
+        let of_each = all.iter().filter_map(|alone| {
             let mut longer: Vec<Setting> = alone.with_interval(None).collect();
             longer.retain(|one| one.is_round && waits(&one.scenario) > current);
             longer.last().filter(|longest| helps(longest))?;
             Some(longer.swap_remove(longer[..longer.len() - 1].partition_point(|setting| !helps(setting))))
-        })
+        });
+        of_each.min_by_key(|setting| setting.assignments.len())
     }
 
     /// Tries only these values: `KEY=1s..5s` or `KEY=2,3,5`. Any other key than the interval replaces the timeout.

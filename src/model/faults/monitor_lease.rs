@@ -3,7 +3,7 @@
 //! Its verdicts then have no effect, and whoever takes the role starts all timeouts again. For the nodes that is the
 //! same as a crash and a restart of the monitor. So the plan of the faults is changed, and the engine needs no new rule.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
@@ -17,11 +17,10 @@ pub(crate) fn apply_monitor_lease(plan: &mut Vec<(Time, FaultEvent)>, lease: Mon
     };
     let ends: BTreeMap<u64, Time> = plan.iter().filter_map(end_of).collect();
     let mut takeovers = BTreeMap::new();
-    let mut silenced_at: BTreeMap<Time, u32> = BTreeMap::new();
+    let mut silenced_at: BTreeMap<Time, BTreeSet<NodeId>> = BTreeMap::new();
     for (start, event) in plan.iter() {
-        if matches!(event, FaultEvent::Begin { target, effect, .. } if silenced_node(*target, effect).is_some())
-        {
-            *silenced_at.entry(*start).or_default() += 1;
+        if let FaultEvent::Begin { target, effect, .. } = event {
+            silenced_at.entry(*start).or_default().extend(silenced_node(*target, effect));
         }
     }
     for (start, event) in plan.iter_mut() {
@@ -34,8 +33,8 @@ pub(crate) fn apply_monitor_lease(plan: &mut Vec<(Time, FaultEvent)>, lease: Mon
         let expiry = |duration: Option<Span>| {
             Some(*start + duration?).filter(|expiry| ends.get(fault_id).is_none_or(|end| end > expiry))
         };
-        // A fault of a shared switch or host silences the successors, too.
-        let has_successor = silenced_at.get(start).is_none_or(|silenced| *silenced < cluster.nodes());
+        // What silences all nodes at once, as a fault of their switch does, silences the successors, too.
+        let has_successor = silenced_at[start].len() < cluster.nodes() as usize;
         let takeover = expiry(lease.replaced_after).filter(|_| has_successor);
         let exits = matches!(effect, FaultEffect::Partition(_)) && expiry(lease.exits_after).is_some();
         if takeover.is_none() && !exits {

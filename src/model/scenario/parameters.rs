@@ -401,7 +401,7 @@ impl Scenario {
             values.0.extend(new_value(&parameter.name).map(|value| parameter.in_formulas(value)));
         }
         let following = self.parameters.iter().filter_map(|parameter| {
-            let formula = parameter.follows.as_ref()?;
+            let formula = parameter.follows.as_ref().filter(|_| new_value(&parameter.name).is_none())?;
             formula.paths.iter().find_map(|path| new_value(&path.steps.join(".")))?;
             let value = parameter.without_unit(&formula.evaluate(&values).ok()??)?;
             (Some(value) != parameter.value).then_some((&*parameter.name, value))

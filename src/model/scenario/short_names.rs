@@ -58,13 +58,14 @@ struct SystemSetting<'a> {
 }
 
 fn settings_of_system(root: &Value) -> Vec<SystemSetting<'_>> {
-    let parameters = items_at(root, "parameters").filter_map(|one| {
-        let context = ["place", "line"].map(|key| text_at(one, key).unwrap_or_default()).concat();
-        Some(SystemSetting { name: text_at(one, "name")?, context })
-    });
+    let context_of =
+        |one: &Value| ["place", "line"].map(|key| text_at(one, key).unwrap_or_default()).concat();
+    let parameters = items_at(root, "parameters")
+        .filter_map(|one| Some(SystemSetting { name: text_at(one, "name")?, context: context_of(one) }));
+    // These have no line, but stand beside the parameters.
     let others = items_at(root, "not_simulated").flat_map(|one| items_at(one, "names")).filter_map(|name| {
         let ValueKind::Text(name) = &name.kind else { return None };
-        Some(SystemSetting { name, context: String::new() })
+        Some(SystemSetting { name, context: items_at(root, "parameters").map(context_of).collect() })
     });
     parameters.chain(others).collect()
 }

@@ -103,7 +103,9 @@ impl Scenario {
                 (gap, gap.max(timeout.unwrap_or_default().seconds()))
             }
             (WaitsFor::Reply(timeout), None) => (gap, timeout.seconds()),
-            (WaitsFor::Reply(timeout), Some(_)) => (gap, gap + timeout.seconds()),
+            (WaitsFor::Reply(timeout), Some(_)) => {
+                (gap, topology.retry_interval.map_or(gap, Span::seconds) + timeout.seconds())
+            }
             (WaitsFor::ReplyTimeout(timeout), _) => (gap + timeout.seconds(), gap + timeout.seconds()),
             _ => (gap, gap),
         }

@@ -18,7 +18,7 @@ use super::{
     Cost, DueTime, EventTraffic, HeartbeatSchedule, Initiator, Predictable, TopologyModel,
     TopologyReadContext, TrafficPattern, WaitsFor,
 };
-use crate::base::config::{Keyword, default, optional};
+use crate::base::config::{Keyword, TableReader, default, optional};
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::exchange::{ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning};
@@ -37,9 +37,12 @@ crate::table! {
         /// How long a monitor waits for its connection. `probe_timeout` then starts when the connection is open. Only with
         /// `connection = "per-request"`.
         pub connect_within: Option<Span> = optional().above(0).or("part of `probe_timeout`"),
+        /// The interval after a probe that has failed. Only with `schedule = "fixed-delay"`.
+        retry_interval: Option<Span> = optional().above(0).or("`interval`"),
         /// Which part of a node replies. The host also replies for a paused process, and the application may hang.
         answered_by: ProbeDepth = default(ProbeDepth::Process),
     }
+    check Pull::check;
 }
 
 /// Who replies to a probe.
@@ -88,6 +91,16 @@ impl Prober {
         })
     }
 
+    fn is_active(&self) -> bool {
+        self.group.as_ref().is_none_or(MonitorGroupState::is_active)
+    }
+
+    /// Closes the probe that was sent at `requested_at`. Returns false if it was closed already.
+    fn close(&mut self, subject: NodeId, requested_at: Time) -> bool {
+        let number = self.number_of(subject);
+        self.probes[number].close(requested_at)
+    }
+
     fn number_of(&self, subject: NodeId) -> usize {
         (subject.0 - self.first_subject) as usize
     }
@@ -126,6 +139,22 @@ impl MonitoredTopology for Pull {
 }
 
 impl Pull {
+    fn check(&mut self, table: &TableReader<'_>, _: &TopologyReadContext<'_>) {
+        if self.retry_interval.is_some() && self.heartbeat_schedule.schedule == IntervalMode::FixedRate {
+            let reason = "at a fixed rate, the next probe does not depend on the last one";
+            table.report(
+                "retry_interval",
+                reason,
+                "write schedule = \"fixed-delay\", or remove retry_interval",
+            );
+        }
+    }
+
+    /// Whether the time until the next probe depends on how the last one has failed.
+    fn has_irregular_probes(&self) -> bool {
+        self.probes_can_wait() || self.connect_within.is_some() || self.retry_interval.is_some()
+    }
+
     /// How long a probe of a machine that is down takes.
     fn first_timeout(&self) -> Span {
         self.connect_within.unwrap_or(self.probe_timeout)
@@ -151,39 +180,35 @@ impl Pull {
         context.wake_at((now + self.first_timeout()).just_after(), Timer::ProbeTimeout(member, now));
     }
 
-    /// A probe has failed, unless it has ended already.
+    /// Ends the probe of `member` that was sent at `requested_at`, unless it has ended already.
     fn fail_probe(
         &self,
         prober: &mut Prober,
         context: &mut impl Context<Self>,
         member: NodeId,
-        times: (Time, Time),
+        (requested_at, end): (Time, Time),
     ) {
-        if self.close_probe(prober, context, member, times) {
-            context.reply_missed(member, times.1);
+        if prober.close(member, requested_at) {
+            let interval = self.retry_interval.unwrap_or(self.heartbeat_schedule.interval);
+            self.plan_next_probe(prober, context, member, (end, interval));
+            context.reply_missed(member, end);
         }
     }
 
-    /// Ends the probe of `member` that was sent at `requested_at`, so that the next one can be scheduled. Returns
-    /// false if it had ended already.
-    fn close_probe(
+    /// A probe of `member` was over at `end`. With a fixed delay, the next one follows after `interval`.
+    fn plan_next_probe(
         &self,
         prober: &mut Prober,
         context: &mut impl Context<Self>,
         member: NodeId,
-        (requested_at, end): (Time, Time),
-    ) -> bool {
-        let number = prober.number_of(member);
-        let was_open = prober.probes[number].close(requested_at);
-        if was_open {
-            let schedule_owner = schedule_owner(context.me(), member);
-            self.heartbeat_schedule
-                .on_completed_at(context, schedule_owner, end, |due_time| Timer::Probe(member, due_time));
-            if prober.waiting.remove(&member) {
-                self.send_probe(prober, context, member);
-            }
+        (end, interval): (Time, Span),
+    ) {
+        let (schedule, owner) =
+            (HeartbeatSchedule { interval, ..self.heartbeat_schedule }, schedule_owner(context.me(), member));
+        schedule.on_completed_at(context, owner, end, |due_time| Timer::Probe(member, due_time));
+        if prober.waiting.remove(&member) && prober.is_active() {
+            self.send_probe(prober, context, member);
         }
-        was_open
     }
 
     /// Starts a member that watches the monitors.
@@ -282,7 +307,7 @@ impl Topology for Pull {
                 let schedule_owner = schedule_owner(context.me(), member);
                 self.heartbeat_schedule
                     .on_timer(context, schedule_owner, due_time, |due_time| Timer::Probe(member, due_time));
-                if prober.group.as_ref().is_none_or(MonitorGroupState::is_active) {
+                if prober.is_active() {
                     self.send_probe(prober, context, member);
                 } else {
                     self.heartbeat_schedule
@@ -324,8 +349,9 @@ impl Topology for Pull {
         match (message, state) {
             (Message::ProbeRequest, _) => context.send(from, Message::ProbeReply(sent)),
             (Message::ProbeReply(requested_at), Some(prober)) => {
-                let now = context.now();
-                if self.close_probe(prober, context, from, (requested_at, now)) {
+                if prober.close(from, requested_at) {
+                    let now = context.now();
+                    self.plan_next_probe(prober, context, from, (now, self.heartbeat_schedule.interval));
                     context.reply_received(from, requested_at, sent);
                 }
             }
@@ -398,7 +424,7 @@ impl Topology for Pull {
         // probe must wait for it.
         let is_down = (view.state_of)(subject).is_none();
         let is_open = !prober.probes[prober.number_of(subject)].are_closed();
-        if is_open && !is_down || is_down && (self.probes_can_wait() || self.connect_within.is_some()) {
+        if is_open && !is_down || is_down && self.has_irregular_probes() {
             return None;
         }
         receivers.push(subject);
@@ -432,7 +458,8 @@ impl Predictable for Pull {
         TopologyModel {
             has_single_observer: self.monitors.active_count() == 1 && !self.monitors.are_watched(),
             probe_timeout: Some(longer_timeout),
-            has_irregular_probes: self.probes_can_wait() || self.connect_within.is_some(),
+            has_irregular_probes: self.has_irregular_probes(),
+            retry_interval: self.retry_interval,
             next_heartbeat_waits_for: WaitsFor::Reply(longer_timeout),
             traffic: Some(self.traffic_pattern(cluster)),
             detection: self.monitors.detection_model(true),

@@ -141,7 +141,7 @@ fn questions_of_operators_get_the_change_that_solved_their_problem() {
         ("docling-project/docling-jobkit#102", worker, Some("A dead machine is detected within 8")),
         (
             "aio-libs/aiokafka#848",
-            "kafka-consumer --nodes 2 --survive 7m",
+            "kafka-consumer --nodes 2 --survive 7m --set max_poll_records=500 --set request_timeout_ms=40000",
             Some("If only the application stalls, use max.poll.interval.ms=600000."),
         ),
         (
@@ -168,7 +168,8 @@ fn a_stall_and_a_pause_each_get_the_setting_that_helps() {
         ("--survive 7m", json!([session, poll]), json!([poll])),
         ("--survive 60s", json!(["session.timeout.ms=85s"]), json!([])),
         ("--survive stall=7m", json!([poll]), Value::Null),
-        ("--survive outage=7m", json!([session]), Value::Null),
+        // Some clients refuse a session that is longer than the limit for polls.
+        ("--survive outage=7m", json!([session, "max.poll.interval.ms=550000"]), Value::Null),
         ("--survive stall=7m --detect 20s", json!(["session.timeout.ms=16s", poll]), Value::Null),
     ] {
         let result = result(&format!("kafka-consumer --nodes 2 --in quiet {goals}"));
@@ -312,8 +313,9 @@ fn the_answer_says_what_it_rests_on() {
             0,
             "margin of 20 %, because the preset is from documentation",
         ),
-        ("cockroachdb --nodes 3 --detect 6.5s".to_owned(), 0, "The margin is below 20 %"),
-        ("haproxy --nodes 2 --set fastinter=500ms".to_owned(), 0, "fastinter is not simulated"),
+        ("cockroachdb --nodes 3 --detect 6.5s".to_owned(), 0, "Test that"),
+        ("patroni --set failsafe_mode=true --detect 1m".to_owned(), 0, "as far as they are simulated"),
+        ("haproxy --nodes 2 --set downinter=500ms".to_owned(), 0, "downinter is not simulated"),
         ("haproxy --keep inter,fall --detect 1s".to_owned(), 1, "Your settings are not shown"),
     ] {
         let output = tune(&arguments);

@@ -183,7 +183,7 @@ fn a_real_system_gets_advice_in_its_own_names() {
             "\nsession.timeout.ms=65000",
         ),
         (
-            "kafka-consumer --set max.poll.interval.ms=30s",
+            "kafka-consumer --set max.poll.interval.ms=50s",
             "The application of n4 stalled",
             "\nmax.poll.interval.ms=60000",
         ),

@@ -81,7 +81,7 @@ const SETTINGS: &[&str] = &[
     "topology.watch_monitors = true",
     "topology.<replaced_after|exits_after> = '2500ms'",
     "topology.capacity = { per_message = <'30ms'|'80ms'><|, queue = 8> }",
-    "topology = { schedule = 'fixed-delay', ack_timeout = <'300ms'|'3s'> }",
+    "topology = { schedule = 'fixed-delay', <ack_timeout = '300ms'|ack_timeout = '3s'|retry_interval = '300ms'> }",
     "topology = { announce = true, schedule = 'fixed-delay', jitter = [-0.1, 0.1] }",
     "topology.<expiry_is_final = true|stall_limit = '2500ms'|stall_limit = '6s'>",
     "topology.probe_timeout = <'200ms'|'400ms'|'1700ms'>",

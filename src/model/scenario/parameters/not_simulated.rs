@@ -36,7 +36,12 @@ impl NotSimulated {
 }
 
 impl Scenario {
-    /// A note for the settings that were given, but are not simulated.
+    /// The names of the settings that were given, but are not simulated.
+    pub(crate) fn ignored_settings(&self) -> Vec<&str> {
+        self.not_simulated.iter().flat_map(|settings| &settings.given).map(String::as_str).collect()
+    }
+
+    /// What to know about them.
     pub(crate) fn notes_on_ignored_settings(&self) -> impl Iterator<Item = String> {
         self.not_simulated.iter().filter(|settings| !settings.given.is_empty()).map(|settings| {
             let verb = if settings.given.len() == 1 { "is" } else { "are" };

@@ -12,6 +12,7 @@ fn config() -> Pull {
         monitors,
         probe_timeout: Span::from_secs(1),
         connect_within: None,
+        retry_interval: None,
         answered_by: ProbeDepth::Process,
     }
 }
