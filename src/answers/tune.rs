@@ -366,12 +366,8 @@ fn elsewhere_sentence(tuning: &Tuning) -> Option<String> {
     let rates: Vec<String> = texts.chunk_by(|one, other| one.1 == other.1).map(of_equal).collect();
     let without = if scenario.has_own_network() { ", without the scenario's own network" } else { "" };
     match rates.is_empty() {
-        true => ((chosen.risks.is_expensive() || tuning.is_cut_short)
-            && scenario.has_estimated_faults()
-            && is_about_rates(tuning))
-        .then(|| {
-            "Other conditions can give very different rates. They are left out to save time.".to_owned()
-        }),
+        true => (scenario.has_estimated_faults() && is_about_rates(tuning))
+            .then(|| "Other conditions can give very different rates.".to_owned()),
         false => Some(format!("Estimated false positives elsewhere{without}: {}.", rates.join(", "))),
     }
 }

@@ -15,6 +15,8 @@ use crate::model::scenario::{Scenario, built_in, full_path};
 
 /// A rough extrapolation can be ten times too high. It must not change the one digit that is shown of a rate.
 const MAX_SHARE_EXTRAPOLATED: f64 = 0.3;
+/// After a search, other conditions are only added if one rate takes at most this many seconds. They take six times as long.
+const MAX_COST_AFTER_SEARCH: f64 = 2.0;
 
 pub(super) struct TuneCommand {
     input: ScenarioInput,
@@ -81,6 +83,7 @@ impl TuneCommand {
         let misses_rate = tuning.chosen.meets(GoalKind::FalsePositives, &self.goals) == Some(false);
         if !(tuning.meets_goals() || misses_rate)
             || tuning.chosen.risks.is_expensive()
+            || self.goals.count() > 0 && tuning.chosen.risks.cost > MAX_COST_AFTER_SEARCH
             || tuning.is_cut_short
             || has_two_answers && self.goals.false_positives.is_none()
             || built_in::find_conditions(own).is_none()

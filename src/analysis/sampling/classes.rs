@@ -28,6 +28,8 @@ const CLEARLY_HARMLESS: f64 = 0.7;
 const NEARLY_HARMLESS: f64 = 3.0;
 /// No class ends below this share of an interval. Shorter faults hit at most one heartbeat, and rarely.
 const SHORTEST_CLASS: f64 = 0.25;
+/// After this many reaction times, all silent nodes have been declared dead. A longer fault adds only work.
+const REACTIONS_TO_LOSE_ALL: f64 = 3.0;
 
 /// How finely harmful lengths are divided. Coarse classes give the same rate with fewer runs, but a wider interval.
 #[derive(Clone, Copy)]
@@ -321,8 +323,13 @@ impl FaultSampler<'_> {
         recurrence: &Recurrence,
         exposure: usize,
     ) -> Result<Vec<FaultClass>, Error> {
-        let (lengths, longest) =
-            (&recurrence.lengths, self.stall_limit(exposure).unwrap_or(0.0) + self.longest_trial());
+        let (lengths, silences_many) = (&recurrence.lengths, self.exposures[exposure].silences_many());
+        let longest = self.stall_limit(exposure).unwrap_or(0.0)
+            + if silences_many {
+                REACTIONS_TO_LOSE_ALL * self.trials.spacing.reaction
+            } else {
+                self.longest_trial()
+            };
         // A long failure is rightly detected, but a short one may only be when it is over. So no length of these is sure.
         let is_short_failure =
             self.scenario.faults[fault].is_failure() && lengths.quantile(0.5) < self.trials.spacing.reaction;
@@ -332,7 +339,7 @@ impl FaultSampler<'_> {
             lengths,
             survived,
             MinMax { min: self.scenario.time_scale().gap * SHORTEST_CLASS, max: longest },
-            if self.is_slow() { COARSE } else { FINE },
+            if self.is_slow() || silences_many { COARSE } else { FINE },
         );
         // A shorter fault of a member does no more harm, so the trials that found what is survived can stand for it.
         let is_proven = self.is_slow()
@@ -397,8 +404,9 @@ impl FaultSampler<'_> {
 
     /// The trials of one run. They have different targets, and are spread evenly over the class.
     fn draw(&self, members: &Members, mut random: Random) -> Vec<Trial> {
-        let (count, first) =
-            (self.trials.per_run(members.targets()), random.below(members.targets() as u32) as usize);
+        let is_one_enough = matches!(members, Members::Drawn { exposure, .. } if exposure.silences_many());
+        let count = if is_one_enough { 1 } else { self.trials.per_run(members.targets()) };
+        let first = random.below(members.targets() as u32) as usize;
         (0..count)
             .map(|number| members.trial(first + number, (number as f64 + random.fraction()) / count as f64))
             .collect()

@@ -12,6 +12,8 @@ use crate::model::scenario::Scenario;
 const MEMBERS_PER_TARGET: usize = 16;
 /// More faults at once could set off a limit on verdicts.
 const MAX_TARGETS: usize = 8;
+/// Of this many nodes, one is in about every phase of the heartbeats.
+pub(super) const NODES_FOR_ALL_PHASES: u32 = 8;
 
 /// An effect, and the targets that it can have. These have the same role, and are equally likely.
 #[derive(Clone)]
@@ -89,6 +91,12 @@ impl Exposure {
             FaultEffect::Partition(_) => Some(Disturbance::Outage),
             _ => None,
         }
+    }
+
+    /// Whether it silences many nodes at once, as a fault of their switch does. One trial then has nodes in every phase, and
+    /// can be far more work than an ordinary run.
+    pub(super) fn silences_many(&self) -> bool {
+        self.disturbance().is_some() && self.targets[0].len() >= NODES_FOR_ALL_PHASES as usize
     }
 
     /// Whether each second of it is another chance for a false positive. A silent node is only declared dead once.

@@ -1,6 +1,6 @@
 //! Finds the longest fault that causes no false positive.
 
-use super::exposure::Exposure;
+use super::exposure::{Exposure, NODES_FOR_ALL_PHASES};
 use super::trials::{RunKey, Spacing};
 use super::{FaultSampler, LONGEST_TRIAL};
 use crate::base::error::Error;
@@ -34,8 +34,6 @@ const SLOW_LEARNING: f64 = 64.0;
 const TRIALS_AFTER_SLOW_LEARNING: usize = 8;
 /// In SWIM, outages of three quarters of the survived length were still harmful in 1 % of the trials.
 const SURE_SHARE_WITH_REFUTATION: f64 = 0.5;
-/// A monitor with this many members has one of them in about every phase.
-const MEMBERS_FOR_ALL_PHASES: u32 = 8;
 
 fn length_at(step: i32) -> f64 {
     libm::exp2(f64::from(step) / f64::from(STEPS_TO_DOUBLE))
@@ -178,7 +176,8 @@ impl FaultSampler<'_> {
         let runs = if trials == 1 { 1 } else { turns.div_ceil(per_run) };
         // A fault of a monitor tries the phases of all its members at once.
         if exposure.role.is_some_and(|role| role != NodeRole::Member)
-            && self.scenario.cluster().members >= MEMBERS_FOR_ALL_PHASES
+            && self.scenario.cluster().members >= NODES_FOR_ALL_PHASES
+            || exposure.silences_many()
         {
             per_run = 1;
         }
