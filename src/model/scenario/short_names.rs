@@ -34,7 +34,8 @@ pub(crate) fn full_path(document: &Document, key: &str) -> Result<String, String
     let is_detector_key = || has_key(&<DetectorConfig as Table<HeartbeatTiming>>::declaration(), None, key);
     let paths = if paths.is_empty() { other_spellings(&settings, key) } else { paths };
     match &paths[..] {
-        [] if is_detector_key() => {
+        // For a real system, a later error lists its own settings.
+        [] if is_detector_key() && settings.is_empty() => {
             Err(format!("this scenario has no detector with `{key}`; hbsim show lists its keys"))
         }
         [] => Ok(key.to_owned()),

@@ -118,7 +118,10 @@ impl FormulaValue {
             FormulaValue::Number(number) if number.fract() == 0.0 => {
                 Ok(ValueKind::Integer(Some(number as i64)))
             }
-            FormulaValue::Number(number) => Ok(ValueKind::Float(number)),
+            // Otherwise 1 - 0.85 would not be 0.15.
+            FormulaValue::Number(number) => {
+                Ok(ValueKind::Float(format!("{number:.14e}").parse().unwrap_or(number)))
+            }
             FormulaValue::Duration(nanos @ 0.0..) => {
                 Ok(ValueKind::Text(Span::from_seconds(nanos / 1e9).to_string()))
             }
