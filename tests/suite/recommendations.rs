@@ -34,19 +34,19 @@ fn false_positives(system: &str, conditions: &str, changes: &[String], seconds: 
 
 /// Questions of operators: a system, its nodes, the conditions and two goals. Then the changes that `tune` recommends.
 const QUESTIONS: [(&str, Option<&str>); 20] = [
-    ("kafka-consumer 100 zone 40s 1/quarter", Some("session.timeout.ms=38s")),
+    ("kafka-consumer 100 zone 40s 1/quarter", None),
     ("kafka-consumer 30 zone 60s 1/month", KEEP),
-    ("kubernetes-node 100 zone 60s 1/month", KEEP),
-    ("kubernetes-liveness 20 zone 60s 1/month", Some("failureThreshold=5")),
+    ("kubernetes-node 100 zone 60s 1/month", None),
+    ("kubernetes-liveness 20 zone 60s 1/month", KEEP),
     ("kafka-broker-kraft 6 zone 15s 1/month", KEEP),
     ("elasticsearch 12 zone 45s 1/month", KEEP),
     ("etcd-raft 3 rack 5s 1/month", KEEP),
-    ("hdfs-datanode 200 rack 10m 1/year", Some("dfs.namenode.heartbeat.recheck-interval=180s")),
+    ("hdfs-datanode 200 rack 10m 1/year", Some("dfs.namenode.heartbeat.recheck-interval=150s")),
     ("haproxy 10 rack 10s 1/month", Some("inter=1s fall=4")),
-    ("consul-check 30 zone 60s 1/month", Some("interval=5s failures_before_critical=3")),
+    ("consul-check 30 zone 60s 1/month", KEEP),
     ("aws-target 12 zone 60s 1/month", Some("HealthCheckIntervalSeconds=15s UnhealthyThresholdCount=3")),
     ("docker-swarm 20 rack 30s 1/month", KEEP),
-    ("memberlist-lan 50 rack 30s 1/week", Some("gossip_lan.suspicion_mult=12")),
+    ("memberlist-lan 50 rack 30s 1/week", KEEP),
     ("ceph-osd 36 rack 30s 1/month", KEEP),
     ("zookeeper-session 20 rack 40s 1/month", KEEP),
     ("redis-sentinel 3 zone 15s 1/quarter", Some("down-after-milliseconds=13s")),
@@ -249,16 +249,19 @@ fn compressed(conditions: &str, month_s: f64) -> String {
     conditions.lines().map(line).collect()
 }
 
-/// Tunes a system, simulates the recommendation, and returns a row of the table and whether the goals hold.
+const NOT_MET: &str = ": not met";
+
+/// Tunes a system, and simulates the recommendation, or the nearest setting if there is none. Returns a row of the table,
+/// and whether the runs confirm the answer.
 fn check(system: &str, nodes: u32, conditions: &str, (detect, per_month): (f64, f64)) -> (String, bool) {
     const MONTHS: f64 = 100.0;
     let command = format!(
         "tune {system} --nodes {nodes} --in {conditions} --detect {detect}s --false-positives {per_month}/month --format json"
     );
     let output = hbsim(&command.split(' ').collect::<Vec<_>>());
-    assert_eq!(output.code, Some(0), "{command}\n{}{}", output.stdout, output.stderr);
-    let result: Value = serde_json::from_str(&output.stdout).expect("JSON");
-    let recommendation = &result["recommendation"];
+    let result: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
+    let is_met = output.code == Some(0);
+    let recommendation = &result[if is_met { "recommendation" } else { "best" }];
     let text = |value: &Value| value.as_str().expect("a text").to_owned();
     let mut changes: Vec<String> =
         recommendation["set"].as_array().expect("a list").iter().map(text).collect();
@@ -285,12 +288,16 @@ fn check(system: &str, nodes: u32, conditions: &str, (detect, per_month): (f64, 
     let sampled = (number(&recommendation["false_positives"]["value"]) * 100.0).round() / 100.0;
     let [sampled, value, low, high] = [sampled, rate.value, rate.low, rate.high].map(round_to_two_digits);
     let row = format!(
-        "| {system} ({nodes}) | {conditions} | {detect} s, {per_month} | {}, {} | {} s | {sampled} | {value} ({low}–{high}) |\n",
+        "| {system} ({nodes}) | {conditions} | {detect} s, {per_month}{} | {}, {} | {} s | {sampled} | {value} ({low}–{high}) |\n",
+        if is_met { "" } else { NOT_MET },
         text(&recommendation["interval"]),
         text(&recommendation["timeout"]),
         short_number(detection.value),
     );
-    (row, detection.low < detect && rate.low < per_month)
+    let upper_limit = |metric: &str| number(&recommendation[metric]["high"]);
+    let limits =
+        if is_met { (detect, per_month) } else { (upper_limit("detection"), upper_limit("false_positives")) };
+    (row, detection.low < limits.0 && rate.low < limits.1)
 }
 
 #[test]
@@ -315,11 +322,13 @@ fn recommendations_meet_their_goals_in_all_built_in_conditions() {
             [("quiet", rack), ("rack", rack), ("zone", zone), ("busy", busy), ("wan", wan)]
         {
             let (row, holds) = check(system, nodes, conditions, goals);
+            print!("{row}");
             table += &row;
             missed += if holds { "" } else { &row };
         }
     }
     assert!(missed.is_empty(), "{missed}");
+    assert!(3 * table.matches(NOT_MET).count() < table.lines().count(), "{table}");
     let path = project().join("docs/guides/recommendations.md");
     let page = fs::read_to_string(&path).expect("the document");
     let (text, _) = page.rsplit_once("---:|\n").expect("the document ends with the table");

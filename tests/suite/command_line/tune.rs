@@ -185,7 +185,7 @@ fn a_stall_and_a_pause_each_get_the_setting_that_helps() {
 fn a_rate_that_rests_on_estimates_claims_no_more_than_they_can_show() {
     let text = |arguments: &str| tune(arguments).stdout.replace('\n', " ");
     for (arguments, part) in [
-        ("kafka-consumer --nodes 20", "a false positive about once in 4 months"),
+        ("kafka-consumer --nodes 20", "a false positive about once in 3 months"),
         ("kafka-consumer --nodes 20", "wan 5/month (outages between regions)"),
         ("kafka-consumer --nodes 20 --false-positives 1/month", " 0.3/month "),
         ("kubernetes-liveness --nodes 3", "a false positive less than once in 10 years"),
@@ -201,13 +201,9 @@ fn a_rate_that_rests_on_estimates_claims_no_more_than_they_can_show() {
 fn the_headline_and_the_lines_to_paste_name_exactly_what_must_change() {
     let lease = "--set leaseDuration=137s --set renewDeadline=107s --set retryPeriod=26s";
     for (question, changes, line) in [
+        ("kubernetes-liveness --nodes 3 --survive stall=21s", "timeoutSeconds=7", "timeoutSeconds: 7"),
         (
-            "kubernetes-liveness --nodes 3 --survive stall=18s --set periodSeconds=8",
-            "timeoutSeconds=7",
-            "timeoutSeconds: 7",
-        ),
-        (
-            "kubernetes-liveness --nodes 3 --survive stall=18s --set periodSeconds=8 --keep timeoutSeconds",
+            "kubernetes-liveness --nodes 3 --survive stall=21s --keep timeoutSeconds",
             "failureThreshold=4",
             "failureThreshold: 4",
         ),
