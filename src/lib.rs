@@ -88,5 +88,5 @@ pub use base::statistics::{Estimate, Interval};
 pub use base::units::time::{Span, Time};
 pub use commands::{ConditionsInput, Request, ScenarioInput, Session, Simulation};
 pub use engine::control::Progress;
-pub use engine::protocol::{Detector, HeartbeatArrival};
+pub use engine::protocol::{Detector, HeartbeatArrival, MissedReply};
 pub use model::metrics::Metric;

@@ -83,6 +83,9 @@ fn rule_text(scenario: &Scenario) -> String {
             }
             None => format!("after {}", counted(detector.misses.into(), "missed heartbeat")),
         },
+        DetectorKind::Unanswered(detector) => {
+            format!("when a probe is unanswered for {}", span_text(detector.timeout))
+        }
         DetectorKind::Phi(detector) => format!("at a phi of {}", format_number(detector.threshold)),
         other => format!("by the detector \"{}\"", other.kind()),
     };

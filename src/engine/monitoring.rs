@@ -32,7 +32,7 @@ use super::node_order::{NodeIndex, NodeOrder};
 use super::outcome::Scorer;
 use super::protocol::cluster::{Cluster, NodeId, Pair};
 use super::protocol::prefetch::prefetch;
-use super::protocol::{Detector, HeartbeatArrival, Opinion, Properties};
+use super::protocol::{Detector, HeartbeatArrival, MissedReply, Opinion, Properties};
 use super::rng::{RandomPurpose, RandomStreams};
 use crate::base::units::time::{Span, Time};
 use channels::Channels;
@@ -457,20 +457,25 @@ impl<D: Detector> FailureDetector<D> {
         }
     }
 
+    /// Whether a reply counts even after it was reported as missed.
+    pub(crate) fn counts_late_replies(&self) -> bool {
+        self.policy.detector.counts_late_replies()
+    }
+
     /// A subject has not answered a request in time. Returns the time of the next check if it is earlier than
     /// the pending one.
     pub(crate) fn reply_missed(
         &mut self,
         node_order: &NodeOrder,
         pair: IndexPair,
-        since: Time,
+        missed: MissedReply,
         now: Time,
     ) -> Option<Time> {
         let slot = self.watched_pairs.slot(node_order, pair.observer, pair.subject)?;
         if !self.subjects[slot].is_watched {
             return None;
         }
-        self.policy.detector.reply_missed(&mut self.subjects[slot].history, since);
+        self.policy.detector.reply_missed(&mut self.subjects[slot].history, missed);
         match self.subjects[slot].opinion {
             Opinion::Trusted => self.schedule_check(pair, Some(slot), now),
             Opinion::Suspected => None,

@@ -25,7 +25,7 @@ pub(crate) use super::network::tcp::{DisconnectPolicy, MessageRole, handshake_ti
 pub(crate) use super::outcome::ElectionRole;
 pub(crate) use super::simulation::periodic_timers::MissedTimers;
 pub(crate) use context::Context;
-pub use detector::{Detector, HeartbeatArrival};
+pub use detector::{Detector, HeartbeatArrival, MissedReply};
 pub(crate) use fault::{Fault, FaultContext};
 pub(crate) use fault_effect::{
     BlockedDirection, Degradation, DegradedLinks, FaultEffect, FaultEvent, FaultTarget, NetworkPartition,

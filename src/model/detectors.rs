@@ -29,6 +29,7 @@ crate::family! {
     pub enum DetectorKind, a "detector" read with HeartbeatTiming, seen as dyn Advice;
     "timeout" => timeout::Timeout,
     "misses" => misses::Misses,
+    "unanswered" => unanswered::Unanswered,
     "phi" => phi::Phi,
     "chen" => chen::Chen,
     "bertier" => bertier::Bertier,

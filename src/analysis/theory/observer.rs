@@ -104,6 +104,8 @@ impl Observer<'_> {
             Some("a handshake delays each message")
         } else if probe_timeout.is_some_and(|timeout| trips * max_latency > timeout.seconds()) {
             Some("a reply may arrive after the probe timeout")
+        } else if scenario.topology_model().longest_delay.is_some_and(|delay| max_latency > delay.seconds()) {
+            Some("a late heartbeat may end the connection")
         } else if probe_timeout.is_some() && !detector.counts_probes() && min_latency < max_latency {
             Some("the latency of a probe also delays its reply")
         } else if scenario.topology_model().heartbeat_schedule.phase == Phase::Aligned {

@@ -2,7 +2,7 @@
 
 use super::{MinMeanMax, latency_range};
 use crate::engine::monitoring::{CheckSchedule, HeartbeatTimestamp};
-use crate::model::detectors::{DetectorKind, SilenceBeforeSuspicion, SilenceStart};
+use crate::model::detectors::{SilenceBeforeSuspicion, SilenceStart};
 use crate::model::faults::FaultConfig;
 use crate::model::scenario::Scenario;
 use crate::model::topologies::{IntervalMode, WaitsFor};
@@ -55,9 +55,11 @@ impl TimeoutModel {
     fn of_missed_probes(scenario: &Scenario, usual: TimeoutModel) -> Result<TimeoutModel, String> {
         let schedule = scenario.topology_model().heartbeat_schedule;
         let refuses = |fault: &FaultConfig| fault.crash_profile().refuses_connections;
-        let is_refused = scenario.faults.iter().any(refuses);
+        let detector = scenario.detector.kind.implementation();
+        // A detector that waits for late replies also waits after a refusal.
+        let is_refused = scenario.faults.iter().any(refuses) && !scenario.detector.counts_late_replies();
         let is_fixed_rate = schedule.schedule == IntervalMode::FixedRate;
-        let DetectorKind::Misses(detector) = &scenario.detector.kind else { return Ok(usual) };
+        let Some(misses) = detector.probes_to_miss() else { return Ok(usual) };
         if is_fixed_rate && !is_refused {
             return Ok(usual);
         }
@@ -71,7 +73,7 @@ impl TimeoutModel {
         if is_refused && (!scenario.faults.iter().all(refuses) || min_latency < max_latency) {
             return Err("a refused connection is noticed sooner than a missing reply".to_owned());
         }
-        let (misses, interval) = (f64::from(detector.misses), schedule.interval.seconds());
+        let (misses, interval) = (f64::from(misses), schedule.interval.seconds());
         let probe_timeout = scenario.heartbeat_timing().probe_timeout.unwrap_or_default().seconds();
         let margin = usual.min - misses * interval - probe_timeout;
         let (each, formula) = match (is_fixed_rate, is_refused) {

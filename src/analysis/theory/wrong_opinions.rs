@@ -107,6 +107,7 @@ impl WrongOpinions {
         match (scenario.heartbeat_timing().probe_timeout, &scenario.detector.kind) {
             (None, _) => Ok(WrongOpinions::by_heartbeats(scenario, &observer)),
             (Some(_), DetectorKind::Misses(misses)) => WrongOpinions::by_probes(scenario, &observer, misses),
+            (Some(_), DetectorKind::Unanswered(_)) => Err("a later reply can end the timeout".to_owned()),
             (Some(_), _) => Err("the timeout counts from the last reply".to_owned()),
         }
     }

@@ -6,7 +6,7 @@
 use super::{AtDeadline, FailureDetector, IndexPair};
 use crate::base::units::time::{Span, Time};
 use crate::engine::node_order::{NodeIndex, NodeOrder};
-use crate::engine::protocol::{Detector, HeartbeatArrival, Opinion};
+use crate::engine::protocol::{Detector, HeartbeatArrival, MissedReply, Opinion};
 
 /// The clocks of all nodes.
 pub(super) struct Clocks {
@@ -122,6 +122,10 @@ impl<D: Detector> Detector for AdjustedDetector<'_, D> {
         self.detector.has_fixed_timeout()
     }
 
+    fn counts_late_replies(&self) -> bool {
+        self.detector.counts_late_replies()
+    }
+
     fn resets_after_restart(&self) -> bool {
         self.detector.resets_after_restart()
     }
@@ -130,8 +134,8 @@ impl<D: Detector> Detector for AdjustedDetector<'_, D> {
         self.detector.silent_since(history)
     }
 
-    fn reply_missed(&self, history: &mut D::History, since: Time) {
-        self.detector.reply_missed(history, since);
+    fn reply_missed(&self, history: &mut D::History, missed: MissedReply) {
+        self.detector.reply_missed(history, missed);
     }
 
     fn trusted_again(&self, history: &mut D::History) {

@@ -3,7 +3,7 @@
 use super::{FailureDetector, IndexPair};
 use crate::base::units::time::{Span, Time};
 use crate::engine::node_order::NodeOrder;
-use crate::engine::protocol::{Detector, HeartbeatArrival, Opinion};
+use crate::engine::protocol::{Detector, HeartbeatArrival, MissedReply, Opinion};
 
 /// A pair and its slot, which is the same for all detectors.
 #[derive(Clone, Copy)]
@@ -78,14 +78,14 @@ impl<D: Detector> FailureDetector<D> {
         }
     }
 
-    /// A dead subject will not reply to probes that time out at these times.
+    /// A dead subject will not reply to these probes.
     pub(crate) fn misses_counted(
         &mut self,
         QuietPair { pair, slot }: QuietPair,
-        times: impl Iterator<Item = Time>,
+        probes: impl Iterator<Item = MissedReply>,
     ) {
         let history = &mut self.subjects[slot].history;
-        times.for_each(|since| self.policy.detector.reply_missed(history, since));
+        probes.for_each(|missed| self.policy.detector.reply_missed(history, missed));
         self.reset_recovery(pair, Some(slot));
     }
 

@@ -20,7 +20,7 @@ impl Detector for RequestedDeadline {
         *deadline = arrival.sent;
     }
 
-    fn reply_missed(&self, deadline: &mut Time, since: Time) {
+    fn reply_missed(&self, deadline: &mut Time, MissedReply { since, .. }: MissedReply) {
         *deadline = since;
     }
 
@@ -329,7 +329,12 @@ fn a_missed_reply_restarts_the_recovery() {
     policy.verdict.successes = 2;
     let mut test = DetectorTest::new(&policy);
     test.heartbeat_received(30, 100);
-    test.detector.reply_missed(&test.node_order, PAIR, at(31), at(31));
+    test.detector.reply_missed(
+        &test.node_order,
+        PAIR,
+        MissedReply { requested_at: at(30), since: at(31) },
+        at(31),
+    );
     test.heartbeat_received(32, 100);
     assert_eq!(test.opinion(), Opinion::Dead);
     test.heartbeat_received(33, 100);
@@ -341,7 +346,12 @@ fn a_missed_reply_can_cause_suspicion_immediately() {
     let policy = policy();
     let mut test = DetectorTest::new(&policy);
     test.heartbeat_received(1, 100);
-    test.pending.extend(test.detector.reply_missed(&test.node_order, PAIR, at(5), at(6)));
+    test.pending.extend(test.detector.reply_missed(
+        &test.node_order,
+        PAIR,
+        MissedReply { requested_at: at(4), since: at(5) },
+        at(6),
+    ));
     test.run_until(at(6));
     assert_eq!(test.opinion(), Opinion::Dead);
 }

@@ -2,7 +2,7 @@
 
 use super::cluster::{Cluster, NodeId};
 use super::followed::FollowedMembers;
-use super::{ElectionRole, MissedTimers, PayloadId, SuspicionReason, Topology};
+use super::{ElectionRole, MissedReply, MissedTimers, PayloadId, SuspicionReason, Topology};
 use crate::base::units::time::{Span, Time};
 use crate::engine::rng::{Random, RandomPurpose};
 
@@ -69,8 +69,10 @@ pub(crate) trait Context<T: Topology + ?Sized> {
     fn heartbeats_received(&mut self, first: u32, members: &[u16], sent: Time);
     /// Reports an answer of `subject`, sent at `sent`, to a request that was sent at `requested_at`.
     fn reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time);
-    /// Reports that `subject` did not answer in time, which is certain since `since`.
-    fn reply_missed(&mut self, subject: NodeId, since: Time);
+    /// The same for an answer that was reported as missed. Most detectors ignore it.
+    fn late_reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time);
+    /// Reports that `subject` did not answer in time.
+    fn reply_missed(&mut self, subject: NodeId, missed: MissedReply);
     /// Reports that `subject` said at `sent` that it leaves. It is suspected at once, until a later heartbeat arrives.
     fn subject_left(&mut self, subject: NodeId, sent: Time);
     /// Reports that the heartbeat that was just received, sent at `sent`, announced the next one after `period`.

@@ -34,8 +34,13 @@ pub trait Detector: Clone + Sync {
     /// The last heartbeat announced that the next one follows after `period`.
     fn next_heartbeat_announced(&self, _history: &mut Self::History, _period: Span) {}
 
-    /// The node did not answer a request in time, which is certain since `since`.
-    fn reply_missed(&self, _history: &mut Self::History, _since: Time) {}
+    /// The node did not answer a request in time.
+    fn reply_missed(&self, _history: &mut Self::History, _missed: MissedReply) {}
+
+    /// Whether a reply counts as a heartbeat even after it was reported as missed.
+    fn counts_late_replies(&self) -> bool {
+        false
+    }
 
     /// A heartbeat has just ended a suspicion. A detector that counts failures can reset its counter here.
     fn trusted_again(&self, _history: &mut Self::History) {}
@@ -63,4 +68,13 @@ pub struct HeartbeatArrival {
     pub counts_from: Time,
     /// When the exchange started: when the heartbeat was sent, or the request that it answers.
     pub exchange_started: Time,
+}
+
+/// A request without a reply in time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct MissedReply {
+    /// When the request was sent.
+    pub requested_at: Time,
+    /// Since when it is certain that the reply is missing.
+    pub since: Time,
 }

@@ -185,6 +185,8 @@ pub struct Properties {
     /// The kind of messages that need the application, and not only the heartbeat thread. If the application is
     /// paused, they wait.
     pub application_message: Option<usize>,
+    /// Whether the application of a member also handles its messages and timers, so that a stall is a pause.
+    pub application_sends: bool,
     /// A member leaves if its application does no work for this long.
     pub stall_limit: Option<Span>,
     /// The kind of messages that the host answers, even while the process is paused.
@@ -226,6 +228,13 @@ pub struct Properties {
     /// The interval of heartbeats if each member sends them in a random phase of its own. Members with similar phases
     /// are then stored close to each other. This makes the simulation faster, and does not change results.
     pub phase_interval: Option<Span>,
+}
+
+impl Properties {
+    /// Whether any pause of the application delays heartbeats or replies.
+    pub(crate) fn needs_application(&self) -> bool {
+        self.application_sends || self.application_message.is_some()
+    }
 }
 
 /// How a monitor loses its role.

@@ -231,7 +231,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     /// Whether no fault affects how a node sends and receives.
     fn is_unaffected_by_faults(&self, node: NodeIndex) -> bool {
         let mut node_state = self.node_states[node.as_usize()];
-        if self.properties.application_message.is_none() {
+        if !self.properties.needs_application() {
             node_state.set(NodeFlag::ApplicationPaused, false);
         }
         node_state.is_unimpaired()

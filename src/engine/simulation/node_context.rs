@@ -9,7 +9,7 @@ use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::cluster::{Cluster, NodeId, Pair};
 use crate::engine::protocol::followed::FollowedMembers;
 use crate::engine::protocol::{
-    Context, Detector, ElectionRole, MissedTimers, Opinion, PayloadId, SuspicionReason, Topology,
+    Context, Detector, ElectionRole, MissedReply, MissedTimers, Opinion, PayloadId, SuspicionReason, Topology,
 };
 use crate::engine::rng::{Random, RandomPurpose};
 use crate::engine::simulation::node_state::NodeFlag;
@@ -189,6 +189,16 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         }
     }
 
+    #[cold]
+    fn late_reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time) {
+        let (indices, now, channel) = (self.index_pair(subject), self.state.now, self.channel);
+        let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
+        for detector in detectors.iter_mut().filter(|detector| detector.counts_late_replies()) {
+            let check = detector.heartbeat_received(node_order, indices, channel, (requested_at, sent), now);
+            scheduler.check_deadline(detector.id, indices, check);
+        }
+    }
+
     fn next_heartbeat_announced(&mut self, subject: NodeId, sent: Time, period: Span) {
         let (indices, now) = (self.index_pair(subject), self.state.now);
         let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
@@ -211,11 +221,11 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         }
     }
 
-    fn reply_missed(&mut self, subject: NodeId, since: Time) {
+    fn reply_missed(&mut self, subject: NodeId, missed: MissedReply) {
         let (indices, now) = (self.index_pair(subject), self.state.now);
         let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
         for detector in detectors {
-            let check = detector.reply_missed(node_order, indices, since, now);
+            let check = detector.reply_missed(node_order, indices, missed, now);
             scheduler.check_deadline(detector.id, indices, check);
         }
     }

@@ -1,7 +1,8 @@
-//! A node leaves if its application does no work for too long, as a Kafka consumer that does not poll.
+//! What a stall of the application does to the heartbeats that a node sends.
 //!
-//! Only the thread that sends heartbeats notices that. It tells the observers, and is silent until the application works
-//! again. That silence is a block of input and output, so a topology needs no state for it.
+//! If the application sends them itself, the whole process is paused. Otherwise a node can leave after a limit, as a Kafka consumer
+//! that does not poll. The thread that sends heartbeats then tells the observers, and is silent until the application works again.
+//! That silence is a block of input and output, so a topology needs no state for it.
 
 use super::{EventLoop, ScheduledEvent};
 use crate::base::units::time::Span;
@@ -9,6 +10,7 @@ use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::{Detector, FaultEffect, FaultTarget, PauseScope, Topology};
 
+const PAUSE: &FaultEffect = &FaultEffect::pause(PauseScope::Process);
 const SILENCE: &FaultEffect = &FaultEffect::pause(PauseScope::Io);
 
 /// Planned faults have far lower numbers, and those of actions far higher ones.
@@ -20,7 +22,12 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
     /// The application of a node stops to work.
     pub(super) fn stall_started(&mut self, node: NodeId, node_index: NodeIndex) {
         let state = &mut self.state;
-        if let Some(limit) = state.properties.stall_limit.filter(|_| state.setup.cluster.is_member(node)) {
+        if !state.setup.cluster.is_member(node) {
+            return;
+        }
+        if state.properties.application_sends {
+            self.start_fault(fault_id_of_silence(node), FaultTarget::Node(node), PAUSE);
+        } else if let Some(limit) = state.properties.stall_limit {
             state.schedule(state.now + limit, ScheduledEvent::StallLimit(node_index));
         }
     }

@@ -65,9 +65,14 @@ pub(crate) trait Advice: DynDetector {
         interval.times(HEARTBEATS)
     }
 
-    /// Whether it counts unanswered probes instead of time.
+    /// How many probes must be unanswered before its time starts. `None` if that starts with the last heartbeat.
+    fn probes_to_miss(&self) -> Option<u32> {
+        None
+    }
+
+    /// Whether it counts unanswered probes.
     fn counts_probes(&self) -> bool {
-        false
+        self.probes_to_miss().is_some()
     }
 
     /// Whether one reply resets the count of unanswered probes.

@@ -2,13 +2,14 @@
 
 use super::{DetectorKind, Misses, Timeout, misses};
 use crate::base::units::time::{Span, Time};
-use crate::engine::protocol::{Detector, HeartbeatArrival};
+use crate::engine::protocol::{Detector, HeartbeatArrival, MissedReply};
 
 /// Any detector. The two most common ones are called directly, and their histories need no allocation.
 #[derive(Clone, Copy)]
 pub struct AnyDetector<'a> {
     variant: Variant<'a>,
     has_fixed_timeout: bool,
+    counts_late_replies: bool,
     resets_after_restart: bool,
 }
 
@@ -92,8 +93,8 @@ impl<'a> Detector for AnyDetector<'a> {
     }
 
     #[inline]
-    fn reply_missed(&self, history: &mut AnyHistory<'a>, since: Time) {
-        forward!(self.reply_missed(history, since))
+    fn reply_missed(&self, history: &mut AnyHistory<'a>, missed: MissedReply) {
+        forward!(self.reply_missed(history, missed))
     }
 
     fn limit_heartbeats(&self, history: &mut AnyHistory<'a>, count: u64) {
@@ -106,6 +107,10 @@ impl<'a> Detector for AnyDetector<'a> {
 
     fn has_fixed_timeout(&self) -> bool {
         self.has_fixed_timeout
+    }
+
+    fn counts_late_replies(&self) -> bool {
+        self.counts_late_replies
     }
 
     fn resets_after_restart(&self) -> bool {
@@ -126,6 +131,7 @@ impl<D: Detector> DynDetector for D {
         AnyDetector {
             variant: Variant::Other(self),
             has_fixed_timeout: self.has_fixed_timeout(),
+            counts_late_replies: self.counts_late_replies(),
             resets_after_restart: self.resets_after_restart(),
         }
     }
@@ -141,7 +147,7 @@ pub trait DynHistory {
     fn deadline(&self) -> Time;
     fn silent_since(&self) -> Time;
     fn next_heartbeat_announced(&mut self, period: Span);
-    fn reply_missed(&mut self, since: Time);
+    fn reply_missed(&mut self, missed: MissedReply);
     fn limit_heartbeats(&mut self, count: u64);
     fn trusted_again(&mut self);
 }
@@ -168,8 +174,8 @@ impl<D: Detector> DynHistory for HistoryWithDetector<'_, D> {
         self.detector.next_heartbeat_announced(&mut self.history, period);
     }
 
-    fn reply_missed(&mut self, since: Time) {
-        self.detector.reply_missed(&mut self.history, since);
+    fn reply_missed(&mut self, missed: MissedReply) {
+        self.detector.reply_missed(&mut self.history, missed);
     }
 
     fn limit_heartbeats(&mut self, count: u64) {

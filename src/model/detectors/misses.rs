@@ -22,7 +22,7 @@ use crate::base::config::{Keyword, TableReader, default, optional};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
 use crate::engine::monitoring::grid_at_or_after;
-use crate::engine::protocol::{Detector, HeartbeatArrival};
+use crate::engine::protocol::{Detector, HeartbeatArrival, MissedReply};
 
 crate::table! {
     /// A number of missed heartbeats or failed probes in a row.
@@ -171,11 +171,11 @@ impl Detector for Misses {
     }
 
     #[inline]
-    fn reply_missed(&self, history: &mut History, since: Time) {
+    fn reply_missed(&self, history: &mut History, missed: MissedReply) {
         if history.misses < self.misses {
             history.misses += 1;
             if history.misses == self.misses {
-                history.last = since;
+                history.last = missed.since;
             }
         }
     }
@@ -229,8 +229,8 @@ impl Advice for Misses {
         }
     }
 
-    fn counts_probes(&self) -> bool {
-        self.probe_timeout.is_some()
+    fn probes_to_miss(&self) -> Option<u32> {
+        self.probe_timeout.map(|_| self.misses)
     }
 
     fn resets_on_reply(&self) -> bool {

@@ -8,6 +8,7 @@ use crate::base::config::{
 };
 use crate::base::units::time::Span;
 use crate::engine::monitoring::{AtDeadline, CheckSchedule, HeartbeatTimestamp};
+use crate::engine::protocol::Detector;
 
 crate::table! {
     /// How long a node may be silent before an observer suspects it.
@@ -64,6 +65,11 @@ impl DetectorConfig {
     /// Whether a heartbeat counts if a newer one has arrived before it.
     pub(crate) fn counts_late_heartbeats(&self) -> bool {
         self.late_heartbeats == LateHeartbeats::Count
+    }
+
+    /// Whether a reply counts even after its probe has timed out.
+    pub(crate) fn counts_late_replies(&self) -> bool {
+        self.kind.detector().counts_late_replies()
     }
 
     /// Whether the protocol detects failures itself.

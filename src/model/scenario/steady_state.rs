@@ -45,7 +45,7 @@ impl Scenario {
     /// How long the application can stall before that affects heartbeats; `None` if it never does.
     pub(crate) fn stall_noticed_after(&self) -> Option<Span> {
         let properties = self.topology_properties();
-        properties.application_message.map(|_| Span::ZERO).or(properties.stall_limit)
+        properties.needs_application().then_some(Span::ZERO).or(properties.stall_limit)
     }
 
     /// Whether a fault disturbs living nodes once per run, however long the run is. False positives then have no rate.

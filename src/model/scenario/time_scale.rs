@@ -7,7 +7,6 @@ use super::Scenario;
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
 use crate::engine::monitoring::HeartbeatTimestamp;
-use crate::model::detectors::DetectorKind;
 use crate::model::topologies::{DetectionModel, IntervalMode, WaitsFor};
 
 /// A detector that states no timeout is assumed to wait for this many heartbeats, as most systems do.
@@ -46,10 +45,9 @@ impl Scenario {
         let MinMax { min, max } = self.stated_timeouts();
         let mut timeout = min + policy.map_or(0.0, |policy| policy.confirm_after.seconds());
         let mut heartbeats = timeout / interval;
-        if let (DetectorKind::Misses(misses), Some(probe_timeout)) =
-            (&self.detector.kind, topology.probe_timeout)
-        {
-            let probes = f64::from(misses.misses);
+        let detector = self.detector.kind.implementation();
+        if let Some((probes, probe_timeout)) = detector.probes_to_miss().zip(topology.probe_timeout) {
+            let probes = f64::from(probes);
             heartbeats -= probe_timeout.seconds() / interval;
             timeout += gap + (probes - 1.0) * gap_after_failure - probes * interval;
         }
@@ -61,7 +59,6 @@ impl Scenario {
         // A heartbeat that only counts from the next check waits for one, too.
         let checks = if self.detector.timestamp == HeartbeatTimestamp::NextScan { 2.0 } else { 1.0 };
         let longest_timeout = timeout + (max - min) + checks * check;
-        let detector = self.detector.kind.implementation();
         let learning =
             if detector.learns() { detector.time_to_learn(Span::from_seconds(gap)).seconds() } else { 0.0 };
         let warmup = learning.max(WARMUP_HEARTBEATS * gap);

@@ -55,6 +55,7 @@ impl Scenario {
         }
         if let Some(timeout) = self.heartbeat_timing().probe_timeout
             && 2.0 * self.network.default.latency.quantile(0.5) > timeout.seconds()
+            && !self.detector.counts_late_replies()
         {
             warnings.push(format!(
                 "the probe_timeout of {timeout} is shorter than most round trips: living nodes will be declared dead"

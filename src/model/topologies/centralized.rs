@@ -12,12 +12,14 @@ use std::fmt;
 
 use super::shared::heartbeat_schedule::IntervalMode;
 use super::shared::monitors::{MonitorGroupState, MonitorMessage, MonitoredTopology, Monitors, RoleChange};
+use super::shared::sender::Sender;
 use super::{
     Cost, DueTime, HeartbeatSchedule, Initiator, Predictable, TopologyModel, TopologyReadContext,
     TrafficPattern, WaitsFor,
 };
 use crate::base::config::{TableReader, default, optional};
 use crate::base::units::time::{Span, Time};
+use crate::engine::monitoring::grid_at_or_after;
 use crate::engine::protocol::cluster::{Cluster, NodeId};
 use crate::engine::protocol::exchange::{
     ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning, RoundTimes,
@@ -46,6 +48,10 @@ crate::table! {
         expiry_is_final: bool = default(false),
         /// A node leaves if its application does no work for this long. It returns when the application works again.
         stall_limit: Option<Span> = optional().above(0),
+        /// Which part of a node sends the heartbeats. If the application does, a stall stops them.
+        sent_by: Option<Sender> = optional().or("`\"process\"`"),
+        /// How often a node checks that any acknowledgement has arrived. Otherwise it closes its connection.
+        connection_check: Option<Span> = optional().above(0),
     }
     check Centralized::check;
 }
@@ -119,6 +125,18 @@ impl Centralized {
         if self.expiry_is_final && !self.acknowledge {
             let reason = "without replies, a monitor cannot refuse a heartbeat";
             table.report("expiry_is_final", reason, "write acknowledge = true, or remove expiry_is_final");
+        }
+        if self.sent_by == Some(Sender::Application) && self.stall_limit.is_some() {
+            let reason = "only a thread that goes on in a stall can notice its length";
+            table.report("stall_limit", reason, "remove stall_limit or sent_by");
+        }
+        if self
+            .connection_check
+            .is_some_and(|check| !self.acknowledge || check <= self.heartbeat_schedule.interval)
+        {
+            let reason = "no acknowledgement would arrive between two checks";
+            let help = "write acknowledge = true, and make connection_check longer than interval";
+            table.report("connection_check", reason, help);
         }
         if self.announce && (!waits_for_reply || self.heartbeat_schedule.has_no_jitter()) {
             let reason = "`announce` needs jitter, and heartbeats that wait for a reply";
@@ -262,6 +280,9 @@ impl Centralized {
             return;
         }
         monitor_state.no_heartbeat_since_takeover.remove(&from);
+        if self.has_closed_connection(context, from, sent) {
+            return context.subject_left(from, context.now());
+        }
         context.heartbeat_received(from, sent);
         if self.announce {
             let period = self.heartbeat_schedule.draw_interval(context, from, context.now());
@@ -270,6 +291,16 @@ impl Centralized {
         if self.acknowledge {
             send(context, from, Message::Reply(number));
         }
+    }
+
+    /// Whether a member has made two checks without an acknowledgement between them, because this heartbeat is so late. The
+    /// monitor cannot learn of that sooner, so the member needs no timer for it.
+    fn has_closed_connection(&self, context: &impl Context<Self>, member: NodeId, sent: Time) -> bool {
+        let Some(period) = self.connection_check else { return false };
+        let interval = self.heartbeat_schedule.interval;
+        let phase = period.scaled(f64::from(member.0) / f64::from(context.cluster().members));
+        let last_acknowledged = Time::ZERO + (sent.since_start().max(interval) - interval);
+        grid_at_or_after(phase, period, last_acknowledged) + period < context.now()
     }
 
     /// Handles all messages except heartbeats to a monitor without standbys and replies.
@@ -367,13 +398,17 @@ impl Topology for Centralized {
     }
 
     fn properties(&self, cluster: Cluster) -> Properties {
+        let of_monitors = self.monitors.properties(cluster, &self.heartbeat_schedule);
         Properties {
+            // The fast path does not know that a heartbeat can be too late for the connection.
+            has_exchanges: of_monitors.has_exchanges && self.connection_check.is_none(),
+            application_sends: self.sent_by == Some(Sender::Application),
             reacts_to_verdicts: self.monitors.need_votes() || self.monitors.have_standbys(),
             expiry_is_final: self.expiry_is_final,
             stall_limit: self.stall_limit,
             // Otherwise members also receive messages from monitors.
             supports_channels: !self.acknowledge && !self.monitors.have_standbys(),
-            ..self.monitors.properties(cluster, &self.heartbeat_schedule)
+            ..of_monitors
         }
     }
 
@@ -510,6 +545,7 @@ impl Predictable for Centralized {
         let active = f64::from(self.monitors.active_count());
         TopologyModel {
             has_single_observer: self.monitors.active_count() == 1 && !self.monitors.are_watched(),
+            longest_delay: self.connection_check.map(|check| check - self.heartbeat_schedule.interval),
             announced_interval: self.announce.then(|| self.heartbeat_schedule.interval_range()),
             next_heartbeat_waits_for: self.ack_timeout.map_or(WaitsFor::Nothing, WaitsFor::Reply),
             traffic: Some(TrafficPattern {

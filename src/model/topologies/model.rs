@@ -28,6 +28,8 @@ pub(crate) struct TopologyModel {
     pub probe_timeout: Option<Span>,
     /// Whether the time between probes depends on how they fail.
     pub has_irregular_probes: bool,
+    /// A heartbeat that takes longer can end the connection.
+    pub longest_delay: Option<Span>,
     /// The interval after a probe that has failed, if it has one of its own.
     pub retry_interval: Option<Span>,
     /// The minimum and the maximum interval, if each heartbeat announces when the next one follows.
@@ -52,6 +54,7 @@ impl TopologyModel {
             has_single_observer: false,
             probe_timeout: None,
             has_irregular_probes: false,
+            longest_delay: None,
             retry_interval: None,
             announced_interval: None,
             next_heartbeat_waits_for: WaitsFor::Unknown,

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize, Serializer};
 
 use super::shared::probes::Probes;
 use super::shared::quorum::{Quorum, QuorumState, Vote};
+use super::shared::sender::Sender;
 use super::{
     Cost, DetectionModel, DueTime, EventTraffic, HeartbeatSchedule, Predictable, TopologyModel,
     TopologyReadContext, TrafficPattern, WaitsFor,
@@ -17,7 +18,7 @@ use crate::base::config::{
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::exchange::{ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning};
-use crate::engine::protocol::{Context, Opinion, Properties, Topology, Watches};
+use crate::engine::protocol::{Context, MissedReply, Opinion, Properties, Topology, Watches};
 use crate::engine::rng::RandomPurpose;
 
 crate::table! {
@@ -39,6 +40,8 @@ crate::table! {
         probe_timeout: Option<Span> = optional::<Span>().above(0).or("`\"1s\"`, at most `interval`")
             => (direction == HeartbeatDirection::Pull)
                 .then_some(probe_timeout.unwrap_or(Span::SECOND.min(heartbeat_schedule.interval))),
+        /// Which part of a node sends and answers. If the application does, a stall stops that.
+        sent_by: Option<Sender> = optional().or("`\"process\"`"),
         #[serde(skip)]
         members: u32 => context.members?,
     }
@@ -224,6 +227,7 @@ impl Topology for Peers {
                 ObserversPerMember::All => Watches::group(members.clone(), members),
             },
             has_exchanges: true,
+            application_sends: self.sent_by == Some(Sender::Application),
             authority: self.quorum.authority(),
             reacts_to_verdicts: self.quorum.needs_votes(),
             polls_subjects: self.direction == HeartbeatDirection::Pull,
@@ -285,7 +289,7 @@ impl Topology for Peers {
                 for number in 0..self.observers_per_member() {
                     let subject = self.subject(state, me, number);
                     if self.close_probe(state, me, subject, requested_at) {
-                        context.reply_missed(subject, since);
+                        context.reply_missed(subject, MissedReply { requested_at, since });
                     }
                 }
                 self.heartbeat_schedule.on_completed(context, me, Timer::Heartbeat);
@@ -312,6 +316,8 @@ impl Topology for Peers {
             Message::Reply(requested_at) => {
                 if self.close_probe(state, context.me(), from, requested_at) {
                     context.reply_received(from, requested_at, sent);
+                } else {
+                    context.late_reply_received(from, requested_at, sent);
                 }
             }
             Message::Vote(vote) => {
@@ -345,7 +351,7 @@ impl Topology for Peers {
         message: Message,
     ) {
         if matches!(message, Message::Request) && self.close_probe(state, context.me(), to, requested_at) {
-            context.reply_missed(to, context.now());
+            context.reply_missed(to, MissedReply { requested_at, since: context.now() });
         }
     }
 

@@ -22,7 +22,7 @@ use crate::base::config::{Keyword, TableReader, default, optional};
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::exchange::{ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning};
-use crate::engine::protocol::{Context, DisconnectPolicy, Opinion, Properties, Topology};
+use crate::engine::protocol::{Context, DisconnectPolicy, MissedReply, Opinion, Properties, Topology};
 
 crate::table! {
     /// Monitors probe each node, and the node replies.
@@ -31,7 +31,7 @@ crate::table! {
         heartbeat_schedule: HeartbeatSchedule => context.heartbeat_schedule,
         #[serde(flatten)]
         monitors: Monitors,
-        /// How long a monitor waits for a reply. Later ones are ignored. The next probe waits for this one to end.
+        /// How long a monitor waits for a reply. Only the detector `unanswered` counts later ones. The next probe waits for this one to end.
         probe_timeout: Span = optional::<Span>().above(0).or("`\"1s\"`, at most `interval`")
             => probe_timeout.unwrap_or(Span::SECOND.min(heartbeat_schedule.interval)),
         /// How long a monitor waits for its connection. `probe_timeout` then starts when the connection is open. Only with
@@ -191,7 +191,7 @@ impl Pull {
         if prober.close(member, requested_at) {
             let interval = self.retry_interval.unwrap_or(self.heartbeat_schedule.interval);
             self.plan_next_probe(prober, context, member, (end, interval));
-            context.reply_missed(member, end);
+            context.reply_missed(member, MissedReply { requested_at, since: end });
         }
     }
 
@@ -353,6 +353,8 @@ impl Topology for Pull {
                     let now = context.now();
                     self.plan_next_probe(prober, context, from, (now, self.heartbeat_schedule.interval));
                     context.reply_received(from, requested_at, sent);
+                } else {
+                    context.late_reply_received(from, requested_at, sent);
                 }
             }
             (Message::Monitor(message), Some(prober)) => {

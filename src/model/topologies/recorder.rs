@@ -4,7 +4,9 @@ use std::fmt::Debug;
 
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId};
-use crate::engine::protocol::{Context, ElectionRole, MissedTimers, PayloadId, SuspicionReason, Topology};
+use crate::engine::protocol::{
+    Context, ElectionRole, MissedReply, MissedTimers, PayloadId, SuspicionReason, Topology,
+};
 use crate::engine::rng::{Random, RandomPurpose, RandomStreams};
 
 /// A context that records each action as a line of text.
@@ -95,12 +97,16 @@ impl<T: Topology> Context<T> for Recorder<T::PayloadItem> {
         ));
     }
 
+    fn late_reply_received(&mut self, subject: NodeId, _: Time, _: Time) {
+        self.record(format!("late reply from {}", self.cluster.name(subject)));
+    }
+
     fn next_heartbeat_announced(&mut self, subject: NodeId, sent: Time, period: Span) {
         self.record(format!("next heartbeat from {} {period} after {sent}", self.cluster.name(subject)));
     }
 
-    fn reply_missed(&mut self, subject: NodeId, since: Time) {
-        self.record(format!("no reply from {} since {since}", self.cluster.name(subject)));
+    fn reply_missed(&mut self, subject: NodeId, missed: MissedReply) {
+        self.record(format!("no reply from {} since {}", self.cluster.name(subject), missed.since));
     }
 
     fn subject_left(&mut self, subject: NodeId, sent: Time) {

@@ -5,4 +5,5 @@ pub(super) mod heartbeat_schedule;
 pub(super) mod monitors;
 pub(super) mod probes;
 pub(super) mod quorum;
+pub(super) mod sender;
 pub(super) mod verdict_by;

@@ -21,7 +21,7 @@ impl FaultTimes {
         node_order: &NodeOrder,
         properties: &Properties,
     ) -> FaultTimes {
-        let needs_application = properties.application_message.is_some();
+        let needs_application = properties.needs_application();
         let mut times = FaultTimes { of_nodes: Vec::new(), of_cluster: Vec::new() };
         let mut active = BTreeMap::new();
         for (time, event) in faults {

@@ -7,7 +7,7 @@ use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::exchange::{
     Exchange, IntervalStart, ReceiverTimes, ReplyMeaning, RoundDeadline, RoundTimes,
 };
-use crate::engine::protocol::{Detector, HeartbeatArrival};
+use crate::engine::protocol::{Detector, HeartbeatArrival, MissedReply};
 use crate::engine::rng::RandomByTime;
 
 /// The link to one receiver.
@@ -322,7 +322,10 @@ impl Stretch {
         let Some(timeout) = self.probe_timeout() else { return };
         for pair in links.iter().filter(|link| !link.is_up).filter_map(|link| link.pair) {
             for detector in &mut *detectors {
-                detector.misses_counted(pair, sent.iter().map(|sent| *sent + timeout));
+                detector.misses_counted(
+                    pair,
+                    sent.iter().map(|&sent| MissedReply { requested_at: sent, since: sent + timeout }),
+                );
             }
         }
     }

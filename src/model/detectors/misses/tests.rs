@@ -27,7 +27,9 @@ fn deadline(detector: &Misses, probes: &str) -> Option<Time> {
     for (second, probe) in (1..).zip(probes.chars()) {
         let now = at(second);
         match probe {
-            '-' => detector.reply_missed(&mut history, now),
+            '-' => {
+                detector.reply_missed(&mut history, MissedReply { requested_at: at(second - 1), since: now })
+            }
             _ => detector.heartbeat_received(
                 &mut history,
                 HeartbeatArrival { sent: now, arrived: now, counts_from: now, exchange_started: now },

@@ -20,6 +20,8 @@ fn config() -> Centralized {
         announce: false,
         expiry_is_final: false,
         stall_limit: None,
+        sent_by: None,
+        connection_check: None,
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BinaryHeap};
 
 use super::*;
 use crate::base::units::range::MinMax;
-use crate::engine::protocol::{MissedTimers, SuspicionReason};
+use crate::engine::protocol::{MissedReply, MissedTimers, SuspicionReason};
 use crate::engine::rng::{Random, RandomPurpose, RandomStreams};
 
 /// A small simulation of a cluster.
@@ -218,7 +218,8 @@ impl Context<Leader> for TestContext<'_> {
     fn shared_random(&self, purpose: RandomPurpose) -> Random {
         self.simulation.streams.of(purpose).at(u64::MAX, 0)
     }
-    fn reply_missed(&mut self, _: NodeId, _: Time) {}
+    fn late_reply_received(&mut self, _: NodeId, _: Time, _: Time) {}
+    fn reply_missed(&mut self, _: NodeId, _: MissedReply) {}
     fn subject_left(&mut self, _: NodeId, _: Time) {}
     fn suspect(&mut self, _: NodeId, _: SuspicionReason) {}
     fn consider_dead(&mut self, _: NodeId, _: SuspicionReason) {}
