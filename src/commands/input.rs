@@ -148,10 +148,15 @@ fn set_from_argument(document: &mut Document, source: &str, path: &str, text: &s
 }
 
 fn no_such_scenario(name: &str) -> Error {
+    const OWN_SYSTEM: &str =
+        "hbsim new creates a scenario, and docs/guides/your-system.md shows how to model a system";
     if built_in::presets_of(name).next().is_some() {
         let presets = list_presets(name).expect("presets are valid").to_text(false);
         return Error::invalid(format!("{name} is a product, not a scenario"))
             .with_help(format!("use one of its presets:\n{}", presets.trim_end()));
+    }
+    if let Some(note) = built_in::note_without_preset(name) {
+        return Error::invalid(format!("{name} is not modelled: {note}")).with_help(OWN_SYSTEM);
     }
     // The name may be a path to a file that has moved, or one word of longer names.
     let stem = name.rsplit('/').next().unwrap_or(name).trim_end_matches(".toml");
@@ -166,7 +171,7 @@ fn no_such_scenario(name: &str) -> Error {
         }
         _ if !similar.is_empty() => format!("did you mean {}?", similar.join(" or ")),
         Some(meant) => format!("did you mean {meant}?"),
-        None => "hbsim list shows the built-in scenarios; hbsim new creates a new one".to_owned(),
+        None => format!("hbsim list shows the built-in scenarios; {OWN_SYSTEM}"),
     };
     Error::invalid(format!("there is no scenario {name}")).with_help(help)
 }

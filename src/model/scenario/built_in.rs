@@ -171,6 +171,7 @@ pub(crate) const SYSTEMS: &[BuiltIn] = built_in![
     "systems/elasticsearch",
     "systems/patroni",
     "systems/redis-sentinel",
+    "systems/redis-cluster",
     "systems/mongodb",
     "systems/ceph-osd",
     "systems/cockroachdb",
@@ -181,6 +182,13 @@ pub(crate) const SYSTEMS: &[BuiltIn] = built_in![
     "systems/consul-check",
     "systems/bfd",
     "systems/vrrp",
+    "systems/websocket",
+    "systems/grpc-keepalive",
+    "systems/rabbitmq",
+    "systems/mqtt",
+    "systems/nats",
+    "systems/erlang",
+    "systems/worker-ttl",
 ];
 
 /// Sweeps. Each stands for many scenarios.
@@ -200,17 +208,46 @@ pub(crate) const CONDITIONS: &[BuiltIn] =
 
 /// Products whose presets do not start with their name, each with the start of the names that they have instead.
 const OTHER_PRODUCT_NAMES: &[(&str, &str)] = &[
+    ("alb", "aws-target"),
+    ("amqp", "rabbitmq"),
+    ("celery", "worker-ttl"),
     ("consul", "memberlist-lan"),
     ("consul", "memberlist-wan"),
+    ("elb", "aws-target"),
+    ("elixir", "erlang"),
     ("frr", "bfd"),
     ("hadoop", "hdfs"),
     ("hadoop", "yarn"),
     ("k8s", "kubernetes"),
     ("keepalived", "vrrp"),
+    ("mosquitto", "mqtt"),
     ("nomad", "memberlist-lan"),
+    ("opensearch", "elasticsearch"),
+    ("paho", "mqtt"),
+    ("pika", "rabbitmq"),
+    ("postgres", "patroni"),
+    ("postgresql", "patroni"),
+    ("rq", "worker-ttl"),
     ("sentinel", "redis-sentinel"),
     ("serf", "memberlist"),
+    ("sidekiq", "worker-ttl"),
     ("swarm", "docker-swarm"),
+    ("uvicorn", "websocket"),
+    ("valkey", "redis"),
+    ("websockets", "websocket"),
+];
+
+/// Products that people ask about and that have no preset, and what they should know.
+const WITHOUT_PRESET: &[(&[&str], &str)] = &[
+    (
+        &["corosync", "pacemaker", "proxmox"],
+        "below the token ring of Corosync, knet has a failure detector of its own, which hbsim cannot simulate. A model of the \
+         token alone survives pauses of 7 s, but real nodes were removed in all pauses of 6 s",
+    ),
+    (
+        &["spark"],
+        "its executors send heartbeats to a driver that scans them, so the preset yarn is the nearest",
+    ),
 ];
 
 impl BuiltIn {
@@ -273,6 +310,12 @@ pub(crate) fn scenarios_in(group: &str) -> impl Iterator<Item = &'static BuiltIn
 /// The presets of a product such as `kafka`.
 pub(crate) fn presets_of(product: &str) -> impl Iterator<Item = &'static BuiltIn> {
     SYSTEMS.iter().filter(move |system| system.products().any(|name| name.eq_ignore_ascii_case(product)))
+}
+
+/// What to know about a product without a preset.
+pub(crate) fn note_without_preset(product: &str) -> Option<&'static str> {
+    let is_named = |names: &[&str]| names.iter().any(|name| name.eq_ignore_ascii_case(product));
+    WITHOUT_PRESET.iter().find(|(names, _)| is_named(names)).map(|(_, note)| *note)
 }
 
 /// The content of a file that a built-in scenario names, such as `measured/ping.log`.

@@ -25,6 +25,8 @@ pub(crate) use not_simulated::NotSimulated;
 
 /// A duration with a unit can have three decimals.
 const FINEST_STEP: f64 = 0.001;
+/// In a formula, this is the size of the cluster.
+const NODES: &str = "nodes";
 
 crate::table! {
     /// A setting of a real system.
@@ -80,7 +82,7 @@ crate::table! {
     struct DependentKey {
         /// Its path in the scenario.
         key: String = required("detector.check.every"),
-        /// A formula of parameters.
+        /// A formula of parameters. It can use `nodes`, and is then also calculated for `--nodes`.
         to: Formula = required("session.timeout.ms / 8"),
         /// A condition for parameters.
         when: Option<Formula> = optional().or("always"),
@@ -255,7 +257,8 @@ pub(super) fn read_tables(table: &mut TableReader<'_>, document: &Document) -> (
 
 /// Reports formulas that cannot be calculated with the defaults.
 fn check_formulas(parameters: &[Parameter], rules: &[Rule], diagnostics: &Diagnostics) {
-    let defaults = Values(parameters.iter().map(|one| one.in_formulas(one.default)).collect());
+    let mut defaults = Values(parameters.iter().map(|one| one.in_formulas(one.default)).collect());
+    defaults.0.insert(NODES.to_owned(), FormulaValue::Number(1.0));
     let of_keys = parameters.iter().flat_map(|parameter| &parameter.sets).flat_map(DependentKey::formulas);
     let of_lines = parameters.iter().flat_map(|parameter| &parameter.needs).flat_map(|needed| &needed.when);
     let followed = parameters.iter().flat_map(|parameter| &parameter.follows);
@@ -305,7 +308,13 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
     }
     not_simulated.iter().flat_map(NotSimulated::names).for_each(|name| drop(document.remove(name)));
     report_misspelt(&document, &parameters, &diagnostics);
-    let values = Values::of(&parameters);
+    let mut values = Values::of(&parameters);
+    if let Some(nodes) = original.root().get(&["cluster", NODES].map(str::to_owned)) {
+        values.0.extend(nodes.lookup(&[]).map(|number| (NODES.to_owned(), number)));
+        if let SourceLocation::Argument(_) = nodes.origin {
+            origins.insert(NODES.to_owned(), nodes.origin.clone());
+        }
+    }
     let origin_in =
         |formula: &Formula| formula.paths.iter().find_map(|path| origins.get(&path.steps.join(".")));
     let mut set = |key: &str, value: FormulaValue, origin: &SourceLocation| {
