@@ -13,11 +13,10 @@ from pathlib import Path
 from types import ModuleType
 
 from lab import hosts, packages
-from lab.trials import Recorder, experiments_of, together
+from lab.trials import PATIENCE_S, Recorder, experiments_of, together
 
 HERE = Path(__file__).resolve().parent
 SCRATCH = HERE.parents[1] / "target" / "real-servers"
-LONGEST_TRIAL_S = 180
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -36,7 +35,7 @@ async def record(system: ModuleType, recorder: Recorder, only: str) -> None:
     if not experiments:
         sys.exit(f"error: no experiment matches '{only}'; see experiments.toml")
     stalls = asyncio.create_task(recorder.watch_stalls())
-    async with asyncio.timeout_at(recorder.end + LONGEST_TRIAL_S):
+    async with asyncio.timeout_at(recorder.end + PATIENCE_S):
         await together(system.PRESETS[experiment.preset](experiment) for experiment in experiments)
     stalls.cancel()
 
@@ -58,6 +57,7 @@ def main() -> None:
     recorder = Recorder(arguments.out.resolve(), packages.version(system.PACKAGES), 60 * arguments.minutes)
     print(f"Measuring {recorder.version}. Keep the machine idle. The servers write to {log}.")
     hosts.create_network()
+    hosts.keep_script_punctual()
     try:
         asyncio.new_event_loop().run_until_complete(record(system, recorder, arguments.only))
     except TimeoutError:

@@ -3,10 +3,11 @@
 mod agreement;
 mod clients;
 mod groups;
+mod predictions;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use hbsim::internals::{
     CrashRecord, Document, NodeId, RunControl, RunRecord, Scenario, built_in, clopper_pearson, run_alone,
@@ -17,14 +18,21 @@ use serde_json::{Value, json};
 
 use crate::golden;
 use crate::program::{hbsim_ok, project};
-use agreement::Comparison;
+use agreement::{Estimate, Measured};
 
 /// Trials in which the measuring script was delayed for longer are left out.
 const MAX_STALL_S: f64 = 0.2;
+/// The script waits no longer for a verdict.
+const LONGEST_DETECTION_S: f64 = 400.0;
 
 /// A table of `experiments.toml`.
 #[derive(Deserialize)]
 struct Preset {
+    /// A file beside `experiments.toml`, if the system has no preset.
+    scenario: Option<PathBuf>,
+    /// The faults in which verdicts about other nodes are compared, too.
+    #[serde(default)]
+    others: Vec<String>,
     nodes: u32,
     runs: u32,
     observer: String,
@@ -42,10 +50,16 @@ struct Setting {
     without_reply: Vec<String>,
     lines: Option<Vec<String>>,
     tune: Option<String>,
+    #[serde(default)]
+    faults: Vec<String>,
+    /// The faults whose p99 is compared, too.
+    #[serde(default)]
+    p99: Vec<String>,
 }
 
 #[derive(Deserialize)]
 struct Sample {
+    #[serde(default)]
     version: String,
     setting: String,
     fault: String,
@@ -58,6 +72,7 @@ struct Sample {
     failed: Option<f64>,
     slow: Option<f64>,
     lost_writes: Option<f64>,
+    #[serde(default)]
     stall_s: f64,
 }
 
@@ -66,40 +81,89 @@ fn file(name: &str) -> PathBuf {
 }
 
 fn presets() -> BTreeMap<String, Preset> {
-    toml::from_str(&fs::read_to_string(file("experiments.toml")).expect("it exists")).expect("it is valid")
+    presets_in(&file(""))
 }
 
+fn presets_in(folder: &Path) -> BTreeMap<String, Preset> {
+    let path = folder.join("experiments.toml");
+    let text = fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    let mut presets: BTreeMap<String, Preset> =
+        toml::from_str(&text).unwrap_or_else(|error| panic!("{error}"));
+    presets.values_mut().flat_map(|preset| &mut preset.scenario).for_each(|name| *name = folder.join(&name));
+    presets
+}
+
+/// There are none before a system is measured.
 fn samples_of(preset: &str) -> Vec<Sample> {
-    let reader = csv::Reader::from_path(file(&format!("samples/{preset}.csv"))).expect(preset);
-    reader.into_deserialize().collect::<Result<_, _>>().expect(preset)
+    let path = file(&format!("samples/{preset}.csv"));
+    if path.exists() { read_rows(&path) } else { Vec::new() }
+}
+
+fn read_rows<Row: serde::de::DeserializeOwned>(path: &Path) -> Vec<Row> {
+    let rows = csv::Reader::from_path(path).and_then(|reader| reader.into_deserialize().collect());
+    rows.unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
 fn scenario(preset: &str, changes: &[String]) -> Scenario {
     let built_in = built_in::find(preset).expect(preset);
-    let mut document = Document::parse(preset, built_in.text).expect("it is TOML");
-    changes.iter().for_each(|change| document.set(change).expect(change));
+    let document = changed(preset, built_in.text, changes);
     Scenario::read(&document, built_in.input_files()).unwrap_or_else(|error| panic!("{error}"))
+}
+
+fn changed(name: &str, text: &str, changes: &[String]) -> Document {
+    let mut document = Document::parse(name, text).unwrap_or_else(|error| panic!("{error}"));
+    changes.iter().for_each(|change| document.set(change).expect(change));
+    document
 }
 
 /// All trials with the same setting and the same fault.
 struct Experiment<'a> {
     name: &'a str,
     preset: &'a Preset,
+    setting: String,
+    fault: String,
+    length_s: f64,
     samples: Vec<Sample>,
 }
 
+/// One value of an experiment.
+struct Comparison {
+    metric: &'static str,
+    real: Measured,
+    simulated: Estimate,
+}
+
 impl Experiment<'_> {
+    /// Such as `etcd-raft default pause 0.9s`.
+    fn title(&self) -> String {
+        let Experiment { name, setting, fault, length_s, .. } = self;
+        format!("{name} {setting} {fault} {length_s}s").trim_end_matches(" 0s").to_owned()
+    }
+
+    /// The preset or the file, with changes.
+    fn model(&self, changes: &[String]) -> Scenario {
+        let Some(path) = &self.preset.scenario else { return scenario(self.name, changes) };
+        let text = fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+        let folder = path.parent().expect("it is a file");
+        Scenario::read(&changed(self.name, &text, changes), folder).unwrap_or_else(|error| panic!("{error}"))
+    }
+
+    /// Whether a list of `experiments.toml` has its fault, with this length or without any.
+    fn is_in(&self, faults: &[String]) -> bool {
+        faults.contains(&self.fault) || faults.contains(&format!("{} {}", self.fault, self.length_s))
+    }
+
     fn has_leader(&self) -> bool {
-        scenario(self.name, &[]).topology_properties().elects_leader
+        self.model(&[]).topology_properties().elects_leader
     }
 
     fn has_lease(&self) -> bool {
-        scenario(self.name, &[]).topology.kind() == "lease"
+        self.model(&[]).topology.kind() == "lease"
     }
 
     /// The keys of the fault, without its time.
-    fn fault(&self) -> String {
-        let Sample { fault, length_s, .. } = &self.samples[0];
+    fn keys_of_fault(&self) -> String {
+        let Experiment { fault, length_s, .. } = self;
         let (nodes, kind) = match fault.split_once('-') {
             Some(("observer", kind)) => (self.preset.observer.as_str(), kind),
             Some(("half", kind)) => (groups::HALF, kind),
@@ -114,6 +178,7 @@ impl Experiment<'_> {
             "outage" if *length_s == 0.0 => format!("kind='crash', nodes='{nodes}'"),
             "outage" | "split" => format!("kind='partition', isolate='{nodes}', for='{length_s}s'"),
             "pause" => format!("kind='pause', nodes='{nodes}', for='{length_s}s'"),
+            "stall" => format!("kind='pause', scope='application', nodes='{nodes}', for='{length_s}s'"),
             loss => format!(
                 "kind='degrade', nodes='{nodes}', loss=0.{}, for='{length_s}s'",
                 loss.trim_start_matches("loss")
@@ -123,27 +188,35 @@ impl Experiment<'_> {
 
     /// The scenario of its trials, with further changes.
     fn scenario(&self, changes: &[String]) -> Scenario {
-        let (Preset { nodes, warmup_s, aftermath_s, settings, .. }, sample) = (self.preset, &self.samples[0]);
+        let Preset { nodes, warmup_s, aftermath_s, settings, .. } = self.preset;
         let (earliest, latest) = match self.is_split() {
             true => (self.start_of_split(), self.start_of_split()),
             false => (warmup_s + 1.0, warmup_s + 8.0),
         };
-        let observed = match sample.dead_s {
-            Some(detection) if sample.length_s == 0.0 => 2.0 * detection.ceil() + 3.0 * aftermath_s,
-            _ if sample.fault.starts_with("observer") || sample.failover_s.is_some() => {
-                sample.length_s + 35.0
-            }
-            _ if self.is_split() => sample.length_s + groups::LONGEST_HEALING_S,
-            _ => sample.length_s + aftermath_s,
+        let first = self.samples.first();
+        let observed = if self.length_s == 0.0 {
+            let detection = first.and_then(|sample| sample.dead_s).unwrap_or(LONGEST_DETECTION_S);
+            2.0 * detection.ceil() + 3.0 * aftermath_s
+        } else if self.fault.starts_with("observer")
+            || first.is_some_and(|sample| sample.failover_s.is_some())
+        {
+            self.length_s + 35.0
+        } else if self.is_split() {
+            self.length_s + groups::LONGEST_HEALING_S
+        } else {
+            self.length_s + aftermath_s
         };
         let cluster = [format!("cluster.nodes={nodes}"), format!("warmup={warmup_s}s")];
         let experiment = self.repeated_pauses(latest).unwrap_or_else(|| {
             [
                 format!("duration={}s", (latest + observed).ceil()),
-                format!("faults=[{{ {}, at={{ between=['{earliest}s', '{latest}s'] }} }}]", self.fault()),
+                format!(
+                    "faults=[{{ {}, at={{ between=['{earliest}s', '{latest}s'] }} }}]",
+                    self.keys_of_fault()
+                ),
             ]
         });
-        scenario(self.name, &[&cluster, &experiment, &settings[&sample.setting].set[..], changes].concat())
+        self.model(&[&cluster, &experiment, &settings[&self.setting].set[..], changes].concat())
     }
 
     fn simulate(&self) -> Vec<RunRecord> {
@@ -158,7 +231,16 @@ impl Experiment<'_> {
         self.samples.iter().filter_map(column).collect()
     }
 
-    fn detection_times(&self, runs: &[RunRecord]) -> Vec<(&'static str, Comparison)> {
+    fn comparisons(&self) -> Vec<Comparison> {
+        let runs = self.simulate();
+        match self.length_s {
+            0.0 => self.detection_times(&runs),
+            _ if self.is_split() => vec![self.healing(&runs)],
+            _ => self.false_positives(&runs),
+        }
+    }
+
+    fn detection_times(&self, runs: &[RunRecord]) -> Vec<Comparison> {
         let simulated = |moment: fn(&CrashRecord) -> Option<Time>| -> Vec<f64> {
             let crashes = runs.iter().flat_map(|run| &run.outcome.crashes);
             crashes
@@ -168,18 +250,26 @@ impl Experiment<'_> {
                 .collect()
         };
         let (real, declared) = (self.real(|sample| sample.dead_s), simulated(|crash| crash.declared));
-        let mut comparisons = vec![("mean", agreement::means(&real, &declared))];
-        if self.samples[0].setting == "tuned" {
-            comparisons.push(("p99", agreement::tails(real, declared)));
-        } else if self.samples[0].all_s.is_some() {
-            let all_know =
-                agreement::means(&self.real(|sample| sample.all_s), &simulated(|crash| crash.all_detected));
-            comparisons.push(("mean until all know", all_know));
+        let mean = |metric, real, simulated: &[f64]| Comparison {
+            metric,
+            real: Measured::Mean(real),
+            simulated: Estimate::mean(simulated),
+        };
+        let mut comparisons = vec![mean("mean", real.clone(), &declared)];
+        if self.is_in(&self.preset.settings[&self.setting].p99) {
+            comparisons.push(Comparison {
+                metric: "p99",
+                real: Measured::Tail(real),
+                simulated: Estimate::p99(&declared),
+            });
+        } else if self.samples.first().is_some_and(|sample| sample.all_s.is_some()) {
+            let all_know = simulated(|crash| crash.all_detected);
+            comparisons.push(mean("mean until all know", self.real(|sample| sample.all_s), &all_know));
         }
         comparisons
     }
 
-    fn false_positives(&self, runs: &[RunRecord]) -> Vec<(&'static str, Comparison)> {
+    fn false_positives(&self, runs: &[RunRecord]) -> Vec<Comparison> {
         let share = |counts: &dyn Fn(&RunRecord) -> bool| {
             runs.iter().filter(|run| counts(run)).count() as f64 / runs.len() as f64
         };
@@ -187,18 +277,24 @@ impl Experiment<'_> {
             share(&|run| run.outcome.wrong_opinions.iter().any(|wrong| is_subject(wrong.pair.subject)))
         };
         let of_node = |number| with_opinion_about(&|node| node == NodeId(number));
-        let (fault, nodes) = (&self.samples[0].fault, self.preset.nodes);
+        let (fault, nodes) = (&self.fault, self.preset.nodes);
+        let compare = |metric, column, simulated| Comparison {
+            metric,
+            real: Measured::Share(self.real(column).len(), self.samples.len()),
+            simulated: Estimate::exactly(simulated),
+        };
+        // With a quorum, the opinion of one observer is no verdict.
+        let has_peers = self.model(&[]).topology.kind() == "peers";
         if self.has_lease() {
             // A holder that gives up has lost its lease, even if the trial ends before another node takes it.
-            let lost = self.real(|sample| sample.first_s.or(sample.dead_s)).len();
             let simulated = share(&|run| run.outcome.false_positives > 0);
-            return vec![("share", agreement::shares(lost, self.samples.len(), simulated))];
+            return vec![compare("share", |sample| sample.first_s.or(sample.dead_s), simulated)];
         }
         let simulated = if self.has_leader() {
             // No selector names a follower. In some runs, the observer is the leader itself.
             let is_leader = if fault.starts_with("observer") { 1.0 / f64::from(nodes) } else { 0.0 };
             (share(&|run| run.leadership().elections > 0) - is_leader).max(0.0) / (1.0 - is_leader)
-        } else if nodes == 1 {
+        } else if nodes == 1 || has_peers {
             share(&|run| run.outcome.false_positives > 0)
         } else if fault.starts_with("quarter") {
             (groups::QUARTER..nodes).map(of_node).sum::<f64>() / f64::from(nodes - groups::QUARTER)
@@ -207,20 +303,19 @@ impl Experiment<'_> {
         } else {
             of_node(0)
         };
-        let compare =
-            |column, simulated| agreement::shares(self.real(column).len(), self.samples.len(), simulated);
-        let mut comparisons = vec![("share", compare(|sample| sample.dead_s, simulated))];
-        if nodes > 2 && fault == "pause" && !self.has_leader() {
-            comparisons.push((
-                "share of other nodes",
-                compare(|sample| sample.other_s, with_opinion_about(&|node| node != NodeId(0))),
-            ));
+        let mut comparisons = vec![compare("share", |sample| sample.dead_s, simulated)];
+        if self.is_in(&self.preset.others) {
+            let simulated = match has_peers && nodes > 2 {
+                true => share(&|run| run.outcome.false_positives > 1),
+                false => with_opinion_about(&|node| node != NodeId(0)),
+            };
+            comparisons.push(compare("share of other nodes", |sample| sample.other_s, simulated));
         }
         comparisons
     }
 }
 
-/// The experiments of a preset, by titles such as `etcd-raft default pause 0.9s`.
+/// The experiments that have samples, by their titles.
 fn experiments<'a>(
     name: &'a str,
     preset: &'a Preset,
@@ -228,28 +323,49 @@ fn experiments<'a>(
 ) -> BTreeMap<String, Experiment<'a>> {
     let mut experiments = BTreeMap::new();
     for sample in samples.into_iter().filter(|sample| sample.stall_s <= MAX_STALL_S) {
-        let title = format!("{name} {} {} {}s", sample.setting, sample.fault, sample.length_s);
-        let entry = experiments.entry(title.trim_end_matches(" 0s").to_owned());
-        entry.or_insert(Experiment { name, preset, samples: Vec::new() }).samples.push(sample);
+        let (setting, fault, length_s) = (sample.setting.clone(), sample.fault.clone(), sample.length_s);
+        let experiment = Experiment { name, preset, setting, fault, length_s, samples: Vec::new() };
+        experiments.entry(experiment.title()).or_insert(experiment).samples.push(sample);
     }
     experiments
 }
 
+const COLUMNS: &str = "experiment,metric,trials,real,simulated,agrees";
+
+impl Comparison {
+    fn agrees(&self) -> bool {
+        self.real.agrees_with(self.simulated)
+    }
+
+    fn row(&self, experiment: &Experiment<'_>) -> String {
+        let (title, trials) = (experiment.title(), experiment.samples.len());
+        let (metric, real, simulated) = (self.metric, self.real.value(), self.simulated.value);
+        format!("{title},{metric},{trials},{real:.3},{simulated:.3},{}", self.agrees())
+    }
+}
+
 #[test]
 fn presets_agree_with_the_samples_except_for_the_documented_differences() {
-    let (mut table, mut differences) =
-        ("experiment,metric,trials,real,simulated,agrees\n".to_owned(), BTreeSet::new());
+    let (mut table, mut differences) = (format!("{COLUMNS},easy,predicted,agreed\n"), BTreeSet::new());
+    let (predictions, mut scores) = (predictions::stored(), predictions::Scores::default());
     for (name, preset) in &presets() {
         for (title, experiment) in experiments(name, preset, samples_of(name)) {
-            let (runs, trials) = (experiment.simulate(), experiment.samples.len());
-            let comparisons = match experiment.samples[0].length_s {
-                0.0 => experiment.detection_times(&runs),
-                _ if experiment.is_split() => vec![("mean time to heal", experiment.healing(&runs))],
-                _ => experiment.false_positives(&runs),
-            };
-            for (metric, Comparison { real, simulated, agrees }) in comparisons {
-                table += &format!("{title},{metric},{trials},{real:.3},{simulated:.3},{agrees}\n");
-                differences.extend((!agrees).then(|| format!("{title}: {metric}")));
+            for comparison in experiment.comparisons() {
+                let (key, real) = (format!("{title}: {}", comparison.metric), &comparison.real);
+                let predicted =
+                    predictions.get(&key).map(|predicted| (predicted.value, real.agrees_with(*predicted)));
+                let blind =
+                    predicted.map_or(",".to_owned(), |(value, agreed)| format!("{value:.3},{agreed}"));
+                table += &format!(
+                    "{},{},{blind}\n",
+                    comparison.row(&experiment),
+                    real.is_easy(comparison.simulated)
+                );
+                scores.blind.count(predicted.map(|(_, agreed)| agreed));
+                if preset.scenario.is_none() {
+                    scores.today.count(Some(comparison.agrees()));
+                    differences.extend((!comparison.agrees()).then_some(key));
+                }
             }
         }
     }
@@ -265,9 +381,26 @@ fn presets_agree_with_the_samples_except_for_the_documented_differences() {
         listed.collect(),
         "docs/reference/validation.md must list exactly the differences"
     );
-    let all = table.lines().count() - 1;
-    let result = format!("{} of {all} comparisons", all - differences.len());
-    assert!(page.contains(&result), "docs/reference/validation.md must say: {result}");
+    scores.assert_documented();
+}
+
+/// Users check their own scenario with this test: `SAMPLES` names their folder. The default is the example of the guide.
+#[test]
+fn own_scenario_agrees_with_its_samples() {
+    let folder = std::env::var_os("SAMPLES").map_or(file("example"), PathBuf::from);
+    let (mut rows, mut agrees) = (vec![COLUMNS.to_owned()], true);
+    for (name, preset) in &presets_in(&folder) {
+        for experiment in
+            experiments(name, preset, read_rows(&folder.join(format!("samples/{name}.csv")))).values()
+        {
+            for comparison in experiment.comparisons() {
+                agrees &= comparison.agrees();
+                rows.push(comparison.row(experiment));
+            }
+        }
+    }
+    println!("{}", rows.join("\n"));
+    assert!(agrees && rows.len() > 1, "the scenario and the samples do not agree");
 }
 
 #[test]
@@ -316,12 +449,10 @@ fn recommended_settings_keep_their_promises_on_real_servers() {
 
 #[test]
 fn a_preset_names_the_versions_of_its_samples_or_says_that_it_has_none() {
-    let measured = presets();
     for name in built_in::all_scenarios().filter_map(|built_in| built_in.path.strip_prefix("systems/")) {
         let mut expected = "from documentation only".to_owned();
-        if measured.contains_key(name) {
-            let versions: BTreeSet<String> =
-                samples_of(name).into_iter().map(|sample| sample.version).collect();
+        let versions: BTreeSet<String> = samples_of(name).into_iter().map(|sample| sample.version).collect();
+        if !versions.is_empty() {
             expected = format!("measured against {}", Vec::from_iter(versions).join(" and "));
         }
         assert_eq!(scenario(name, &[]).evidence, expected, "{name}");

@@ -19,6 +19,9 @@ from pathlib import Path
 
 FOLDER = Path("/run/lab")
 PERCENT_DROPPED = {"outage": 100, "loss10": 10, "loss20": 20, "loss30": 30}
+# The signals that begin and end a fault. The scripts in `programs/` know those of a stall.
+SIGNALS = {"pause": (signal.SIGSTOP, signal.SIGCONT), "stall": (signal.SIGUSR1, signal.SIGUSR2)}
+REAL_TIME_PRIORITY = 10
 log = logging.getLogger(__name__)
 
 
@@ -31,6 +34,15 @@ def restart_in_namespaces() -> None:
     unshare = ["unshare", "--net", "--mount", "--pid", "--mount-proc", "--kill-child"]
     environment = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
     os.execvpe("unshare", [*unshare, sys.executable, "-u", *sys.argv], environment)
+
+
+def keep_script_punctual() -> None:
+    """It then runs before all servers. These start with the usual priority, so that a start delays nobody."""
+    os.sched_setscheduler(0, os.SCHED_RR | os.SCHED_RESET_ON_FORK, os.sched_param(REAL_TIME_PRIORITY + 1))
+
+
+def protect_cgroups() -> None:
+    shell("findmnt -rn -t cgroup,cgroup2 -o TARGET | xargs -n 1 mount -o remount,bind,ro")
 
 
 @functools.cache
@@ -122,6 +134,18 @@ class Host:
 
         loop.add_reader(reader, read)
 
+    async def run(self, command: str) -> None:
+        """Starts a process, and waits until it has ended."""
+        self.start(command)
+        assert self.process
+        await asyncio.to_thread(self.process.wait)
+
+    def promote(self) -> None:
+        """Gives real-time priority to a process that has finished its start."""
+        for task in Path(f"/proc/{self.process.pid}/task").glob("*") if self.process else []:
+            with contextlib.suppress(ProcessLookupError):
+                os.sched_setscheduler(int(task.name), os.SCHED_RR, os.sched_param(REAL_TIME_PRIORITY))
+
     def is_running(self) -> bool:
         return self.process is not None and self.process.poll() is None
 
@@ -139,10 +163,11 @@ class Host:
         if kind == "kill":
             self.kill()
             yield
-        elif kind == "pause":
-            self.send(signal.SIGSTOP)
+        elif kind in SIGNALS:
+            begin, end = SIGNALS[kind]
+            self.send(begin)
             yield
-            self.send(signal.SIGCONT)
+            self.send(end)
         else:
             firewall(f"add element bridge lab {kind} {{ {self.address} }}")
             yield

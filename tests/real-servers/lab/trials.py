@@ -7,6 +7,7 @@ import itertools
 import logging
 import random
 import re
+import shlex
 import signal
 import tomllib
 from collections.abc import Awaitable, Callable, Iterable, Iterator
@@ -22,11 +23,14 @@ COLUMNS = ["version", "setting", "fault", "length_s", "dead_s", "first_s", "all_
 GAPS = {"pauses1": 0.001, "pauses20": 0.02, "pauses200": 0.2, "turns20": 0.02}
 EXACT_GAP = 0.02
 PAUSES_IN_A_ROW = 4
+# The slowest system, NATS, needs up to six minutes for a verdict.
+PATIENCE_S = 400
+PROGRAMS = Path(__file__).parents[1] / "programs"
 log = logging.getLogger(__name__)
 
 
 async def until(condition: Callable[[], object]) -> None:
-    async with asyncio.timeout(150):
+    async with asyncio.timeout(PATIENCE_S):
         while not condition():
             await asyncio.sleep(0.2)
 
@@ -141,6 +145,14 @@ class Experiment:
     copies: int
     affects_one_node: bool
     recorder: Recorder
+
+    def number(self, name: str) -> float:
+        """The value of a setting in the lines."""
+        return float(re.findall(rf"{name}\D+(\d+)", "\n".join(self.lines))[0])
+
+    def program(self, name: str, *settings: str) -> str:
+        """The command for a script in `programs/`."""
+        return shlex.join(["python", "-uB", f"{PROGRAMS}/{name}.py", *self.lines, *settings])
 
     async def in_parallel(self, measure: Callable[[], Awaitable[None]]) -> None:
         """Measures all copies. They start one after the other, because starting needs the processor."""

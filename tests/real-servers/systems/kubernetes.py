@@ -7,7 +7,7 @@ from collections import defaultdict
 from functools import cache, partial
 from time import monotonic as now
 
-from lab.hosts import Host, shell
+from lab.hosts import Host, protect_cgroups, shell
 from lab.packages import Packages
 from lab.trials import Experiment, Fault, Trial, Verdicts, together, until, wait_between
 
@@ -35,6 +35,7 @@ failSwapOn: false
 enableServer: false
 oomScoreAdj: 0
 volumePluginDir: /var/lib/plugins"""
+LOOPBACK_NETWORK = '{"cniVersion": "0.4.0", "name": "lo", "plugins": [{"type": "loopback"}]}'
 KUBECONFIG = """
 current-context: lab
 contexts: [{name: lab, context: {cluster: lab, user: lab}}]
@@ -51,13 +52,20 @@ cni.conf_dir = "%s"
 
 
 @cache
-def start_container_runtime() -> None:
+def protect_machine() -> None:
     """A kubelet would change kernel settings and cgroups. So it sees copies and read-only mounts."""
     host = Host()
     for name, value in KERNEL_SETTINGS.items():
         shell(f"mount --bind {host.write(name, str(value))} /proc/sys/{name}")
-    shell("findmnt -rn -t cgroup,cgroup2 -o TARGET | xargs -n 1 mount -o remount,bind,ro")
-    network = host.write("cni/10.conflist", '{"cniVersion": "0.4.0", "name": "lo", "plugins": [{"type": "loopback"}]}')
+    protect_cgroups()
+    shell("mount -t tmpfs none /var/lib")
+
+
+@cache
+def start_container_runtime() -> None:
+    protect_machine()
+    host = Host()
+    network = host.write("cni/10.conflist", LOOPBACK_NETWORK)
     host.start(f"containerd -c {host.write('containerd.toml', CONTAINERD % network.parent)}")
 
 

@@ -6,36 +6,87 @@ const SLACK_SHARE: f64 = 0.02;
 /// A count is plausible if one at least as extreme has this probability.
 const PLAUSIBLE: f64 = 0.001;
 
-pub(super) struct Comparison {
-    pub(super) real: f64,
-    pub(super) simulated: f64,
-    pub(super) agrees: bool,
+/// A faster detection needs no timeout.
+const INSTANT_S: f64 = 0.1;
+/// A share below this is nearly never, and one above its complement nearly always.
+const NEARLY_NEVER: f64 = 0.05;
+
+/// What real servers did.
+pub(super) enum Measured {
+    /// Times whose mean is compared.
+    Mean(Vec<f64>),
+    /// Times whose p99 is compared.
+    Tail(Vec<f64>),
+    /// The trials with a false positive, and all trials.
+    Share(usize, usize),
 }
 
-/// The means may differ by three standard errors.
-pub(super) fn means(real: &[f64], simulated: &[f64]) -> Comparison {
-    let [(real, real_variance), (simulated, simulated_variance)] = [real, simulated].map(|times| {
+/// A mean, a p99 or a share.
+#[derive(Clone, Copy)]
+pub(super) struct Estimate {
+    pub(super) value: f64,
+    /// Only that of a mean counts.
+    pub(super) standard_error: f64,
+}
+
+impl Estimate {
+    pub(super) fn exactly(value: f64) -> Estimate {
+        Estimate { value, standard_error: 0.0 }
+    }
+
+    pub(super) fn mean(times: &[f64]) -> Estimate {
         let count = times.len() as f64;
-        let mean = times.iter().sum::<f64>() / count;
-        (mean, times.iter().map(|time| (time - mean) * (time - mean)).sum::<f64>() / (count - 1.0) / count)
-    });
-    let agrees = (real - simulated).abs() <= 3.0 * (real_variance + simulated_variance).sqrt() + SLACK_S;
-    Comparison { real, simulated, agrees }
+        let value = times.iter().sum::<f64>() / count;
+        let squares: f64 = times.iter().map(|time| (time - value) * (time - value)).sum();
+        Estimate { value, standard_error: (squares / (count - 1.0) / count).sqrt() }
+    }
+
+    pub(super) fn p99(times: &[f64]) -> Estimate {
+        Estimate::exactly(*times.to_vec().select_nth_unstable_by(times.len() * 99 / 100, f64::total_cmp).1)
+    }
 }
 
-/// The number of real times above the simulated p99 must be plausible for 1 %.
-pub(super) fn tails(mut real: Vec<f64>, mut simulated: Vec<f64>) -> Comparison {
-    let p99 = |times: &mut [f64]| *times.select_nth_unstable_by(times.len() * 99 / 100, f64::total_cmp).1;
-    let simulated = p99(&mut simulated);
-    let later = real.iter().filter(|time| **time > simulated + SLACK_S).count();
-    Comparison { real: p99(&mut real), simulated, agrees: at_least(later, real.len(), 0.01) >= PLAUSIBLE }
-}
+impl Measured {
+    pub(super) fn value(&self) -> f64 {
+        match self {
+            Measured::Mean(times) => Estimate::mean(times).value,
+            Measured::Tail(times) => Estimate::p99(times).value,
+            Measured::Share(count, trials) => *count as f64 / *trials as f64,
+        }
+    }
 
-/// The number of trials with a false positive must be plausible for the simulated share.
-pub(super) fn shares(count: usize, trials: usize, simulated: f64) -> Comparison {
-    let agrees = at_least(count, trials, simulated + SLACK_SHARE) >= PLAUSIBLE
-        && at_least(trials - count, trials, 1.0 - simulated + SLACK_SHARE) >= PLAUSIBLE;
-    Comparison { real: count as f64 / trials as f64, simulated, agrees }
+    /// Means may differ by three standard errors. The number of times above a p99 must be plausible for 1 %, and the
+    /// number of false positives for their share.
+    pub(super) fn agrees_with(&self, simulated: Estimate) -> bool {
+        match self {
+            Measured::Mean(times) => {
+                let real = Estimate::mean(times);
+                let error = libm::hypot(real.standard_error, simulated.standard_error);
+                (real.value - simulated.value).abs() <= 3.0 * error + SLACK_S
+            }
+            Measured::Tail(times) => {
+                let later = times.iter().filter(|time| **time > simulated.value + SLACK_S).count();
+                at_least(later, times.len(), 0.01) >= PLAUSIBLE
+            }
+            &Measured::Share(count, trials) => {
+                at_least(count, trials, simulated.value + SLACK_SHARE) >= PLAUSIBLE
+                    && at_least(trials - count, trials, 1.0 - simulated.value + SLACK_SHARE) >= PLAUSIBLE
+            }
+        }
+    }
+
+    /// Whether almost any model would agree.
+    pub(super) fn is_easy(&self, simulated: Estimate) -> bool {
+        let both = [self.value(), simulated.value];
+        match self {
+            Measured::Mean(_) => self.value() <= INSTANT_S,
+            Measured::Tail(_) => false,
+            Measured::Share(..) => {
+                both.iter().all(|share| *share <= NEARLY_NEVER)
+                    || both.iter().all(|share| *share >= 1.0 - NEARLY_NEVER)
+            }
+        }
+    }
 }
 
 /// The upper tail of the binomial distribution.

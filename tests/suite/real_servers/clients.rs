@@ -26,7 +26,7 @@ impl Experiment<'_> {
 
     /// The real and the simulated mean of each column that the samples have.
     fn client_rows(&self) -> Vec<(&'static str, Option<f64>, Option<f64>)> {
-        let Sample { setting, fault, .. } = &self.samples[0];
+        let Experiment { setting, fault, .. } = self;
         let changes = &self.preset.settings[setting].without_reply;
         let outside = self.clients(if fault == "outage" { changes } else { &[] });
         assert!(outside.iter().all(|run| run.failovers == 1), "each trial has one failover");
@@ -47,7 +47,7 @@ impl Experiment<'_> {
     fn lease_rows(&self) -> Vec<(&'static str, Option<f64>, Option<f64>)> {
         let failovers = self.clients(&[]).into_iter().filter(|run| run.failovers > 0);
         let failover = mean(failovers.map(|run| run.failover_s));
-        let is_lasting_outage = self.samples[0].fault == "outage" && self.samples[0].length_s == 0.0;
+        let is_lasting_outage = self.fault == "outage" && self.length_s == 0.0;
         let partition = "faults=[{kind='partition',isolate='leader',at={between=['35s','45s']}}]".to_owned();
         let scenario = self.scenario(&Vec::from_iter(is_lasting_outage.then_some(partition)));
         let stop = |run| {
@@ -77,7 +77,7 @@ fn failover_times_failed_requests_and_lost_writes_are_within_15_percent() {
         let has_clients = file(&format!("samples/clients/{name}.csv")).exists();
         let samples = samples_of(&if has_clients { format!("clients/{name}") } else { name.clone() });
         for (title, experiment) in experiments(name, preset, samples) {
-            let Sample { fault, length_s, .. } = &experiment.samples[0];
+            let Experiment { fault, length_s, .. } = &experiment;
             let rows = match has_clients {
                 true => experiment.client_rows(),
                 // After a short outage, only some trials have a failover, and it can come after their end.

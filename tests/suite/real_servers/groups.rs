@@ -2,8 +2,8 @@
 
 use hbsim::internals::RunRecord;
 
-use super::Experiment;
-use super::agreement::{self, Comparison};
+use super::agreement::{Estimate, Measured};
+use super::{Comparison, Experiment};
 
 pub(super) const QUARTER: u32 = 4;
 pub(super) const HALF: &str = "n0..n7";
@@ -13,12 +13,12 @@ const PAUSES_IN_A_ROW: u32 = 4;
 
 impl Experiment<'_> {
     pub(super) fn is_split(&self) -> bool {
-        self.samples[0].fault.ends_with("split")
+        self.fault.ends_with("split")
     }
 
     /// The duration and the faults of an experiment such as `quarter-pauses20`, whose pauses are 20 ms apart.
     pub(super) fn repeated_pauses(&self, start: f64) -> Option<[String; 2]> {
-        let (kind, length) = (self.samples[0].fault.strip_prefix("quarter-")?, self.samples[0].length_s);
+        let (kind, length) = (self.fault.strip_prefix("quarter-")?, self.length_s);
         let gap = kind.trim_start_matches(char::is_alphabetic).parse::<f64>().expect("milliseconds") / 1000.0;
         let pause = |first: u32, last: u32, at: f64, length: f64| {
             format!("{{ kind='pause', nodes='n{first}..n{last}', at='{at:.3}s', for='{length}s' }}")
@@ -41,7 +41,7 @@ impl Experiment<'_> {
 
     /// The time from the end of a split until no member considers another one dead.
     pub(super) fn healing(&self, runs: &[RunRecord]) -> Comparison {
-        let length = self.samples[0].length_s;
+        let length = self.length_s;
         let real: Vec<f64> = self.real(|sample| sample.all_s).into_iter().map(|time| time - length).collect();
         let end = self.start_of_split() + length;
         let healed = |run: &RunRecord| {
@@ -54,6 +54,7 @@ impl Experiment<'_> {
             }
             time - end
         };
-        agreement::means(&real, &runs.iter().map(healed).collect::<Vec<_>>())
+        let simulated = Estimate::mean(&runs.iter().map(healed).collect::<Vec<_>>());
+        Comparison { metric: "mean time to heal", real: Measured::Mean(real), simulated }
     }
 }

@@ -1,0 +1,84 @@
+//! What hbsim said before a system was measured. These predictions never change, so their score is a blind one.
+
+use std::collections::BTreeMap;
+use std::fmt::{self, Write as _};
+use std::fs;
+
+use super::agreement::Estimate;
+use super::{Comparison, Experiment, file, presets, read_rows, samples_of};
+use crate::golden;
+use crate::program::project;
+
+const FILE: &str = "predictions.csv";
+
+/// The predictions, by names such as `nats short pause 7s: share`.
+pub(super) fn stored() -> BTreeMap<String, Estimate> {
+    let rows = read_rows::<(String, String, f64, f64)>(&file(FILE)).into_iter();
+    rows.map(|(title, metric, value, standard_error)| {
+        (format!("{title}: {metric}"), Estimate { value, standard_error })
+    })
+    .collect()
+}
+
+/// How many comparisons agree.
+#[derive(Default)]
+pub(super) struct Score {
+    agree: usize,
+    all: usize,
+}
+
+impl Score {
+    pub(super) fn count(&mut self, agrees: Option<bool>) {
+        self.agree += usize::from(agrees == Some(true));
+        self.all += usize::from(agrees.is_some());
+    }
+}
+
+impl fmt::Display for Score {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} of {}", self.agree, self.all)
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Scores {
+    /// Of the presets, which were written or repaired with their samples at hand.
+    pub(super) today: Score,
+    /// Of the predictions.
+    pub(super) blind: Score,
+}
+
+impl Scores {
+    pub(super) fn assert_documented(&self) {
+        for name in ["README.md", "CHANGELOG.md", "docs/reference/validation.md"] {
+            let page = fs::read_to_string(project().join(name)).expect("it exists").replace('\n', " ");
+            let scores = [format!("{} comparisons", self.today), format!("{} predictions", self.blind)];
+            assert!(scores.iter().all(|score| page.contains(score)), "{name} must say: {scores:?}");
+        }
+    }
+}
+
+/// `SNAPSHOTS=overwrite` adds the predictions for a new system. A recommendation is a promise, and needs none.
+#[test]
+fn a_system_without_samples_has_predictions() {
+    let (stored, mut table) = (stored(), fs::read_to_string(file(FILE)).expect("it exists"));
+    for (name, preset) in presets().iter().filter(|(name, _)| samples_of(name).is_empty()) {
+        for (setting, values) in preset.settings.iter().filter(|(_, values)| values.tune.is_none()) {
+            for text in &values.faults {
+                let (fault, length) = text.split_once(' ').unwrap_or((text, "0"));
+                let (setting, fault, length_s) =
+                    (setting.clone(), fault.to_owned(), length.parse().expect("seconds"));
+                let experiment = Experiment { name, preset, setting, fault, length_s, samples: Vec::new() };
+                let title = experiment.title();
+                for Comparison { metric, simulated: Estimate { value, standard_error }, .. } in
+                    experiment.comparisons()
+                {
+                    if !stored.contains_key(&format!("{title}: {metric}")) {
+                        let _ = writeln!(table, "{title},{metric},{value:.4},{standard_error:.4}");
+                    }
+                }
+            }
+        }
+    }
+    golden::assert_stored(&file(FILE), &table);
+}
