@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from common import accept_stalls, numbers
 
 accept_stalls()  # Before the library starts its threads.
-import grpc  # noqa: E402
+import grpc
 
 
 def watch(_: bytes, context: grpc.ServicerContext) -> Iterator[bytes]:

@@ -45,7 +45,7 @@ async def measure_cluster(experiment: Experiment) -> None:
                 await wait_between(0, 1)
                 host.start("redis-server redis.conf", on_line)
         async with asyncio.timeout(PATIENCE_S):
-            while not all([await is_healthy(host) for host in ids]):  # noqa: ASYNC110
+            while not all([await is_healthy(host) for host in ids]):
                 await asyncio.sleep(1)
         for host in ids:
             host.promote()
