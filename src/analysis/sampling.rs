@@ -65,6 +65,8 @@ const ORDINARY_LENGTH: MinMax = MinMax { min: 2.0, max: 4096.0 };
 /// Runs in which the cluster is out of service for more of the time are repeated, shorter by the factor below.
 const SHARE_LOST_IF_TOO_LONG: f64 = 0.5;
 const SHORTER_RUNS: f64 = 4.0;
+/// In a large cluster, short runs with long faults gain little from the fast path. They take so many times their estimate.
+const UNDERESTIMATED: f64 = 4.0;
 const LOSSES_IN_A_ROW: &str = "lost or late heartbeats in a row";
 
 /// How much to simulate. The time is estimated from the scenario, so results do not depend on the machine.
@@ -148,6 +150,8 @@ pub(crate) struct FaultSampler<'a> {
     exposures: Vec<Exposure>,
     /// The longest harmless length of the exposures that were searched, by their position.
     survived: BTreeMap<usize, f64>,
+    /// The estimated CPU time until each class had its first runs.
+    pub first_look: f64,
 }
 
 impl<'a> FaultSampler<'a> {
@@ -159,7 +163,7 @@ impl<'a> FaultSampler<'a> {
     fn with_trials(trials: Trials<'a>, effort: Effort) -> FaultSampler<'a> {
         let scenario = trials.scenario();
         let exposures = Exposure::disturbances(scenario);
-        FaultSampler { scenario, effort, trials, exposures, survived: BTreeMap::new() }
+        FaultSampler { scenario, effort, trials, exposures, survived: BTreeMap::new(), first_look: 0.0 }
     }
 
     /// The rate in the whole cluster. Faults that occur only once are left out, and so are crashes at fixed times.
@@ -172,6 +176,10 @@ impl<'a> FaultSampler<'a> {
             self.fault_classes(if is_counted { &frequent } else { &[] }, negligible)?;
         for class in &mut classes {
             self.add_runs(class, FIRST_FAULT_RUNS - class.runs(), is_counted)?;
+        }
+        self.first_look = self.trials.spent();
+        if self.trials.expects_fast_path() && self.first_look > Effort::FULL.usual {
+            self.effort.at_most = self.effort.at_most.min(Effort::FULL.at_most / UNDERESTIMATED);
         }
 
         let mut extrapolated = None;
@@ -236,7 +244,7 @@ impl<'a> FaultSampler<'a> {
         let countable = if learns { WORTH_REFUTING } else { WORTH_COUNTING }
             / self.trials.affordable(self.effort.extended(0.0));
         let negligible = (MINOR_SHARE * by_faults).max(self.lowest_limit());
-        let usual = self.effort.for_extrapolation(self.trials.spent());
+        let usual = self.effort.for_extrapolation(self.first_look);
         let at_most = Effort::EXTENSION * usual;
         let aim = Aim { negligible, decisive: by_faults, countable, usual, at_most };
         let time = self.ordinary_time(frequent, classes);
@@ -329,9 +337,10 @@ impl<'a> FaultSampler<'a> {
         time.clamp(reactions.min * self.trials.spacing.reaction, reactions.max * self.trials.spacing.reaction)
     }
 
-    /// The estimated CPU time so far, in seconds.
+    /// The estimated CPU time so far, in seconds, for comparing it with that of other scenarios.
     pub(crate) fn spent(&self) -> f64 {
-        self.trials.spent()
+        let missing = if self.trials.expects_fast_path() { UNDERESTIMATED * self.first_look } else { 0.0 };
+        self.trials.spent() + missing
     }
 
     /// Adds runs where they narrow the interval most for their cost, until it is narrow enough.

@@ -339,7 +339,7 @@ impl FaultSampler<'_> {
             lengths,
             survived,
             MinMax { min: self.scenario.time_scale().gap * SHORTEST_CLASS, max: longest },
-            if self.is_slow() || silences_many { COARSE } else { FINE },
+            if self.is_slow() || silences_many || self.effort.proof == 0.0 { COARSE } else { FINE },
         );
         // A shorter fault of a member does no more harm, so the trials that found what is survived can stand for it.
         let is_proven = self.is_slow()

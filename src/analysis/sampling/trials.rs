@@ -204,6 +204,11 @@ impl<'a> Trials<'a> {
         self.spent
     }
 
+    /// Whether the estimates count on the fast path.
+    pub(super) fn expects_fast_path(&self) -> bool {
+        self.cost < self.plain_cost
+    }
+
     /// The number of its trials.
     pub(super) fn faults(&self) -> u64 {
         self.faults

@@ -18,9 +18,11 @@ use crate::model::scenario::Scenario;
 const TIMEOUTS_TO_SETTLE: f64 = 4.0;
 /// With this many heartbeats of each node, one more or less changes the messages by a third of a percent.
 const BASELINE_HEARTBEATS: f64 = 300.0;
-/// A rough count is rarely this many times too high, however wide its interval is: an unbiased estimate is in at most one
-/// of ten cases. So a setting that misses a goal by more is not worth the full effort.
-const ROUGH_ERROR: f64 = 10.0;
+/// A rough count is rarely this many times too high, however wide its interval is. So a setting that misses a goal by more
+/// only gets the full effort if it is the nearest.
+const ROUGH_ERROR: f64 = 3.0;
+/// A first look that takes this many estimated seconds is most of the full effort.
+const SLOW_FIRST_LOOK: f64 = 0.25;
 /// With this many heartbeats in a timeout, chance losses no longer matter.
 pub(super) const PLENTY_OF_HEARTBEATS: f64 = 10.0;
 
@@ -50,13 +52,15 @@ pub(crate) struct Risks {
     pub survival: Survival,
     /// The estimated CPU time that it took, in seconds.
     pub cost: f64,
+    /// The part of it that no lower effort could save.
+    first_look: f64,
 }
 
 impl Risks {
     /// Samples the faults.
     pub(crate) fn of(mut sampler: FaultSampler<'_>) -> Result<Risks, Error> {
         let (false_positives, survival) = (sampler.rate()?, sampler.survival()?);
-        Ok(Risks { false_positives, survival, cost: sampler.spent() })
+        Ok(Risks { false_positives, survival, cost: sampler.spent(), first_look: sampler.first_look })
     }
 
     /// Whether a search should sample as few settings as it can.
@@ -197,8 +201,11 @@ impl<'a> Assessor<'a> {
 
     fn risks(&mut self, setting: &Setting, precision: Precision) -> Result<Risks, Error> {
         let limit = self.rate_limit();
-        // In a large cluster, even the fewest runs take long. A rough result would hardly be faster.
-        let is_slow = self.risks.get(&(Vec::new(), Precision::Full)).is_some_and(Risks::is_expensive);
+        // In a large cluster, even the fewest runs take long, so a rough result is hardly faster. With a goal for the
+        // detection time, most settings would need the full one after it.
+        let is_slow = self.risks.get(&(Vec::new(), Precision::Full)).is_some_and(|current| {
+            current.is_expensive() || self.goals.detection.is_some() && current.first_look > SLOW_FIRST_LOOK
+        });
         let is_known = self.risks.contains_key(&(setting.assignments.clone(), Precision::Full));
         let precision = if is_slow || is_known { Precision::Full } else { precision };
         let effort = match precision {

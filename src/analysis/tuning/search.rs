@@ -126,7 +126,7 @@ pub(crate) fn tune(
     };
     let current = search.assessor.candidate(&settings.unchanged()?)?;
     let mut precision = Precision::Full;
-    let (advice, setting) = if goals.count() == 0 {
+    let (mut advice, setting) = if goals.count() == 0 {
         (if current.baseline.works() { Advice::Keep } else { Advice::CheckFailed }, current.setting.clone())
     } else if current.misses(&goals).is_empty() && settings.allows_current() {
         (Advice::Keep, current.setting.clone())
@@ -143,6 +143,10 @@ pub(crate) fn tune(
         (Advice::NoSetting, nearest.map_or_else(|| current.setting.clone(), |nearest| nearest.setting))
     };
     let chosen = search.assessor.candidate_with(&setting, precision)?;
+    // The search has judged it by a rough rate.
+    if advice == Advice::NoSetting && !setting.assignments.is_empty() && chosen.misses(&goals).is_empty() {
+        advice = Advice::Change;
+    }
     let scenario = settings.with(&setting.assignments)?;
     let mut tuning = Tuning {
         goals,
@@ -157,8 +161,8 @@ pub(crate) fn tune(
         elsewhere: Vec::new(),
     };
     if !tuning.meets_goals() && goals.count() > 0 {
-        search.add_options(&mut tuning, unrestricted)?;
         tuning.is_cut_short = search.is_cut_short;
+        search.add_options(&mut tuning, unrestricted)?;
     }
     if tuning.depends_on_kind_of_fault() && settings.current.stall_noticed_after().is_some() {
         tuning.for_stall = search.for_stall(&tuning.current)?;
