@@ -8,11 +8,14 @@ from matplotlib import pyplot
 from matplotlib.ticker import PercentFormatter, StrMethodFormatter
 
 HERE = Path(__file__).resolve().parent
+# Instant detections are left out.
+SECONDS = (0.1, 500)
 STYLES = [("true", "agrees", "o", "#0072b2"), ("false", "differs", "X", "#d55e00")]
 
 rows = list(csv.DictReader((HERE / "comparison.csv").read_text().splitlines()))
+rows = [row for row in rows if not row["experiment"].startswith("corosync")]  # It has no preset.
 figure, (times, shares) = pyplot.subplots(1, 2, figsize=(9, 4.5), layout="constrained")
-times.set(title="Time to detect or to heal (mean or p99)", xscale="log", yscale="log")
+times.set(title="Time to detect or to heal (mean or p99)", xscale="log", yscale="log", xlim=SECONDS, ylim=SECONDS)
 shares.set(title="Trials with a false positive")
 for axes, formatter in ((times, StrMethodFormatter("{x:g} s")), (shares, PercentFormatter(1))):
     shown = [row for row in rows if row["metric"].startswith("share") == (axes is shares)]

@@ -444,7 +444,7 @@ fn recommended_settings_keep_their_promises_on_real_servers() {
             }
         }
     }
-    assert_eq!(checked.len(), 12, "{checked:?}");
+    assert_eq!(checked.len(), 42, "{checked:?}");
 }
 
 #[test]

@@ -134,7 +134,11 @@ const STORES: &[Row] = &[
     ("redis-sentinel", &[], 40, Cluster, Bounds(30.075, 30.615, 31.15)),
     ("cockroachdb", &[], 40, Cluster, Bounds(3.0, 4.5, 6.0)),
     ("cockroachdb", &["topology.interval=4.5s", "detector.timeout=9s"], 40, Cluster, Bounds(4.5, 6.75, 9.0)),
-    ("ceph-osd", &[], 40, Cluster, Bounds(20.0, 21.074, 26.9)),
+    // The second of ten reports. Each comes 20 s after a ping, and then with the next of its batches, 5.5 s apart.
+    ("ceph-osd", &[], 40, Cluster, Bounds(20.0, 22.55, 31.4)),
+    ("ceph-osd", &["faults.0.connections=refused"], 20, Cluster, Bounds(0.0, 0.0002, 0.001)),
+    // The later of two waits for a ping and for the exchange of opinions.
+    ("redis-cluster", &[], 400, Cluster, Bounds(15.0, 16.69, 18.5)),
     ("tikv-region", &[], 80, First, Model(7.0, 11.3, 18.9)),
     ("tikv-store", &[], 40, Cluster, Bounds(10.0, 15.0, 20.0)),
 ];
@@ -168,6 +172,24 @@ const NETWORKS: &[Row] = &[
     ("three-channels", &["network.loss=0"], 40, Cluster, Bounds(1.5, 2.0, 2.5)),
     ("hierarchical", &["network.latency.value=1ms"], 20, First, Bounds(4.0, 5.0, 6.0)),
     ("hierarchical", &[], 20, Cluster, Bounds(4.1, 5.1, 6.1)),
+];
+
+const CONNECTIONS: &[Row] = &[
+    ("websocket", &[], 40, Cluster, Bounds(20.0, 30.0, 40.0)),
+    ("websocket", &["ping_timeout=90"], 20, Cluster, Bounds(90.0, 100.0, 110.0)),
+    ("grpc-keepalive", &[], 100, Cluster, Bounds(20.0, 170.0, 320.0)),
+    ("rabbitmq", &[], 40, Cluster, Bounds(90.0, 135.0, 180.0)),
+    (
+        "rabbitmq",
+        &["faults=[{kind='hang',nodes='each',at={between=['4m','16m']}}]"],
+        20,
+        Cluster,
+        Bounds(90.0, 135.0, 180.0),
+    ),
+    ("mqtt", &[], 40, Cluster, Bounds(30.0, 63.0, 96.0)),
+    ("nats", &[], 40, Cluster, Bounds(240.0, 300.0, 360.0)),
+    ("erlang", &["cluster.nodes=2", "faults.0.nodes=n0"], 1000, Cluster, Bounds(45.0, 60.0, 75.0)),
+    ("worker-ttl", &[], 40, Cluster, Bounds(20.0, 32.5, 45.0)),
 ];
 
 /// The scenario of a row.
@@ -330,6 +352,11 @@ fn load_balancers_and_networks() {
     compare("networks", NETWORKS);
 }
 
+#[test]
+fn connections_and_workers() {
+    compare("connections", CONNECTIONS);
+}
+
 /// After a split vote, a second election timeout of at least 10 s must pass.
 #[test]
 fn slow_votes_can_be_split_unless_the_highest_node_is_the_only_candidate() {
@@ -360,7 +387,7 @@ fn a_crashed_follower_is_declared_dead_only_if_the_leader_evicts_followers() {
 
 #[test]
 fn every_preset_is_compared() {
-    let compared = [PLATFORMS, GOSSIP, LARGE_GOSSIP, COORDINATION, STORES, NETWORKS].concat();
+    let compared = [PLATFORMS, GOSSIP, LARGE_GOSSIP, COORDINATION, STORES, NETWORKS, CONNECTIONS].concat();
     for file in fs::read_dir(project().join("scenarios/systems")).expect("there are presets") {
         let path = file.expect("the folder can be read").path();
         let name = path.file_stem().expect("a name").to_string_lossy().into_owned();

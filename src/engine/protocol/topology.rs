@@ -93,11 +93,18 @@ pub(crate) trait Topology: Sync {
     /// A handshake is complete: the connection that this node has opened to `to` can carry messages.
     fn on_connected(&self, _node: &mut Self::Node, _context: &mut impl Context<Self>, _to: NodeId) {}
 
-    /// This node tells its observers that it leaves. Needs [`Properties::stall_limit`].
+    /// This node tells its observers that it leaves. The engine calls it after [`Properties::stall_limit`].
     fn leave(&self, _node: &mut Self::Node, _context: &mut impl Context<Self>) {}
 
     /// The process continues after a pause. Its timers and messages follow.
-    fn on_resumed(&self, _node: &mut Self::Node, _context: &mut impl Context<Self>, _pause: Span) {}
+    fn on_resumed(
+        &self,
+        _node: &mut Self::Node,
+        _context: &mut impl Context<Self>,
+        _pause: Span,
+        _: ResumeOrder,
+    ) {
+    }
 
     /// The names of all kinds of messages that these settings can cause, as tables show them.
     fn message_kinds(&self) -> &'static [&'static str] {

@@ -179,7 +179,12 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         };
         if scope == PauseScope::Process {
             let (pause, mut context) = (self.state.now - since, self.state.node_context(node_index));
-            self.topology.on_resumed(&mut self.nodes[node_index.as_usize()], &mut context, pause);
+            self.topology.on_resumed(
+                &mut self.nodes[node_index.as_usize()],
+                &mut context,
+                pause,
+                resume_order,
+            );
             self.leave_if_paused_too_long(node_index, pause);
         } else if scope == PauseScope::Application {
             self.stall_ended(node_index);

@@ -8,9 +8,16 @@ use super::{EventLoop, ScheduledEvent};
 use crate::base::units::time::Span;
 use crate::engine::node_order::NodeIndex;
 use crate::engine::protocol::cluster::NodeId;
-use crate::engine::protocol::{Detector, FaultEffect, FaultTarget, PauseScope, Topology};
+use crate::engine::protocol::{
+    Detector, FaultEffect, FaultTarget, PauseEffect, PauseScope, ResumeOrder, Topology,
+};
 
-const PAUSE: &FaultEffect = &FaultEffect::pause(PauseScope::Process);
+/// After a long task, an event loop reads before it looks at its timers.
+const PAUSE: &FaultEffect = &FaultEffect::Pause(PauseEffect {
+    scope: PauseScope::Process,
+    receive_buffer: u32::MAX,
+    on_resume: Some(ResumeOrder::MessagesFirst),
+});
 const SILENCE: &FaultEffect = &FaultEffect::pause(PauseScope::Io);
 
 /// Planned faults have far lower numbers, and those of actions far higher ones.

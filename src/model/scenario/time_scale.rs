@@ -48,7 +48,9 @@ impl Scenario {
         let detector = self.detector.kind.implementation();
         if let Some((probes, probe_timeout)) = detector.probes_to_miss().zip(topology.probe_timeout) {
             let probes = f64::from(probes);
-            heartbeats -= probe_timeout.seconds() / interval;
+            if !self.detector.counts_late_replies() {
+                heartbeats -= probe_timeout.seconds() / interval;
+            }
             timeout += gap + (probes - 1.0) * gap_after_failure - probes * interval;
         }
         let recovery = policy.map_or(0.0, |policy| {

@@ -24,7 +24,7 @@ use crate::engine::protocol::cluster::{Cluster, NodeId};
 use crate::engine::protocol::exchange::{
     ClusterView, Exchange, IntervalStart, Reply, ReplyMeaning, RoundTimes,
 };
-use crate::engine::protocol::{Context, Opinion, Properties, Topology};
+use crate::engine::protocol::{Context, Opinion, Properties, ResumeOrder, Topology};
 use messages::{MAX_HEARTBEAT_NUMBER, MESSAGE_KINDS, Message, PackedMessage};
 
 crate::table! {
@@ -83,6 +83,8 @@ pub(crate) struct MemberState {
     active_node: NodeId,
     /// The number of the last heartbeat.
     last_heartbeat: u32,
+    /// When it was sent, or else when the member started. The fast path does not update this.
+    last_sent: Time,
     /// Whether a monitor has replied to it.
     is_acknowledged: bool,
     /// When the next heartbeat is due. Timers for other times are outdated, if heartbeats wait for replies.
@@ -169,6 +171,7 @@ impl Centralized {
         let member_state = MemberState {
             active_node: first,
             last_heartbeat: 0,
+            last_sent: context.now(),
             is_acknowledged: true,
             next_heartbeat: next,
         };
@@ -212,6 +215,7 @@ impl Centralized {
             request_active_monitor(context);
         }
         member_state.last_heartbeat = (member_state.last_heartbeat + 1) & MAX_HEARTBEAT_NUMBER;
+        member_state.last_sent = context.now();
         member_state.is_acknowledged = !self.acknowledge;
         let heartbeat = Message::Heartbeat(member_state.last_heartbeat);
         if self.monitors.have_standbys() {
@@ -280,7 +284,9 @@ impl Centralized {
             return;
         }
         monitor_state.no_heartbeat_since_takeover.remove(&from);
-        if self.has_closed_connection(context, from, sent) {
+        // The monitor cannot learn of it sooner, so the member needs no timer for its checks.
+        let interval = self.heartbeat_schedule.interval;
+        if self.has_closed_connection(context, from, Time::ZERO + (sent.since_start().max(interval) - interval)) {
             return context.subject_left(from, context.now());
         }
         context.heartbeat_received(from, sent);
@@ -293,14 +299,11 @@ impl Centralized {
         }
     }
 
-    /// Whether a member has made two checks without an acknowledgement between them, because this heartbeat is so late. The
-    /// monitor cannot learn of that sooner, so the member needs no timer for it.
-    fn has_closed_connection(&self, context: &impl Context<Self>, member: NodeId, sent: Time) -> bool {
+    /// Whether a member has made two checks since it read its last acknowledgement.
+    fn has_closed_connection(&self, context: &impl Context<Self>, member: NodeId, last_read: Time) -> bool {
         let Some(period) = self.connection_check else { return false };
-        let interval = self.heartbeat_schedule.interval;
         let phase = period.scaled(f64::from(member.0) / f64::from(context.cluster().members));
-        let last_acknowledged = Time::ZERO + (sent.since_start().max(interval) - interval);
-        grid_at_or_after(phase, period, last_acknowledged) + period < context.now()
+        grid_at_or_after(phase, period, last_read) + period < context.now()
     }
 
     /// Handles all messages except heartbeats to a monitor without standbys and replies.
@@ -414,7 +417,8 @@ impl Topology for Centralized {
 
     fn message_kinds(&self) -> &'static [&'static str] {
         // The last kind is that of a leave.
-        &MESSAGE_KINDS[..MESSAGE_KINDS.len() - usize::from(self.stall_limit.is_none())]
+        let never_leaves = self.stall_limit.is_none() && self.connection_check.is_none();
+        &MESSAGE_KINDS[..MESSAGE_KINDS.len() - usize::from(never_leaves)]
     }
 
     #[inline]
@@ -471,6 +475,15 @@ impl Topology for Centralized {
 
     fn leave(&self, _: &mut State, context: &mut impl Context<Self>) {
         context.cluster().all_monitors().for_each(|monitor| send(context, monitor, Message::Leave));
+    }
+
+    fn on_resumed(&self, state: &mut State, context: &mut impl Context<Self>, _: Span, order: ResumeOrder) {
+        if let Some(RoleState::Member(member)) = state.as_deref()
+            && order == ResumeOrder::TimersFirst
+            && self.has_closed_connection(context, context.me(), member.last_sent)
+        {
+            self.leave(state, context);
+        }
     }
 
     fn on_verdict(

@@ -30,7 +30,7 @@ use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::exchange::{ClusterView, Exchange, RoundTimes};
-use crate::engine::protocol::{
+use crate::engine::protocol::{ResumeOrder, 
     Authority, Context, DisconnectPolicy, ElectionRole, MissedTimers, Opinion, PayloadId, Properties,
     Topology, Watches,
 };
@@ -315,7 +315,7 @@ impl Topology for Leader {
         }
     }
 
-    fn on_resumed(&self, state: &mut MemberState, context: &mut impl Context<Self>, pause: Span) {
+    fn on_resumed(&self, state: &mut MemberState, context: &mut impl Context<Self>, pause: Span, _: ResumeOrder) {
         // Of the ticks that were due during the pause, only one is counted.
         let Some(tick) = self.tick.filter(|tick| pause > *tick) else { return };
         state.postpone_timeouts(pause - tick);

@@ -282,6 +282,11 @@ fn the_name_of_a_product_lists_its_presets() {
         (["run", "etcd"], 2, &["etcd-lease", "etcd-raft", "etcd election defaults"], "kafka"),
         (["compare", "k8s"], 2, &["kubernetes-node", "kubernetes-liveness"], "etcd"),
         (["show", "Redis"], 2, &["redis-sentinel"], "etcd"),
+        (["tune", "alb"], 2, &["aws-target"], "aws-ec2-status"),
+        (["tune", "postgres"], 2, &["patroni"], "etcd-raft"),
+        (["tune", "amqp"], 2, &["rabbitmq"], "mqtt"),
+        (["tune", "corosync"], 2, &["is not modelled", "knet", "your-system.md"], "did you mean"),
+        (["tune", "spark"], 2, &["yarn", "your-system.md"], "did you mean"),
         (["list", "kafka"], 0, &["kafka-broker-zk", "Kafka consumer groups"], "zookeeper-session"),
     ] {
         let output = hbsim_in(&folder, &arguments);

@@ -123,7 +123,7 @@ fn the_rule_changes_as_little_as_the_goals_require() {
     }
 }
 
-/// Seven questions from public threads. Two are about systems without a preset.
+/// Seven questions from public threads.
 #[test]
 fn questions_of_operators_get_the_change_that_solved_their_problem() {
     let worker = "first --nodes 30 --set interval=20s --set detector={kind='timeout',timeout='60s',check={every='30s'}}";
@@ -131,32 +131,29 @@ fn questions_of_operators_get_the_change_that_solved_their_problem() {
         (
             "mitodl/ol-infrastructure#5449",
             "kubernetes-readiness --nodes 3 --survive stall=37s",
-            Some("Use failureThreshold=6."),
+            "Use failureThreshold=5.",
         ),
         (
             "Mellanox/network-operator#3256",
             "kubernetes-leader-election --survive outage=60s",
-            Some("Use leader-elect-lease-duration=70s and leader-elect-renew-deadline=65s."),
+            "Use leader-elect-lease-duration=70s and leader-elect-renew-deadline=65s.",
         ),
-        ("docling-project/docling-jobkit#102", worker, Some("A dead machine is detected within 8")),
+        ("docling-project/docling-jobkit#102", worker, "A dead machine is detected within 8"),
         (
             "aio-libs/aiokafka#848",
             "kafka-consumer --nodes 2 --survive 7m --set max_poll_records=500 --set request_timeout_ms=40000",
-            Some("If only the application stalls, use max.poll.interval.ms=600000."),
+            "If only the application stalls, use max.poll.interval.ms=600000.",
         ),
         (
             "openstack-k8s-operators/openstack-operator#1545",
             "kubernetes-eviction --nodes 6 --detect 180s",
-            Some("Use tolerationSeconds=80."),
+            "Use tolerationSeconds=80.",
         ),
-        ("daydreamlive/DEMON#248", "websocket --survive stall=60s", None),
-        ("pika/pika#930", "rabbitmq --survive stall=10m", None),
+        ("daydreamlive/DEMON#248", "websocket --nodes 10 --survive stall=60s", "Use ping_timeout=70."),
+        ("pika/pika#930", "rabbitmq --nodes 3 --survive stall=10m", "Use heartbeat=500."),
     ] {
         let ProgramOutput { code, stdout, stderr } = tune(question);
-        let is_expected = match answer {
-            Some(answer) => code == Some(0) && stdout.starts_with(answer) && stdout.lines().count() <= 22,
-            None => code == Some(2) && stderr.contains("there is no scenario"),
-        };
+        let is_expected = code == Some(0) && stdout.starts_with(answer) && stdout.lines().count() <= 22;
         assert!(is_expected, "{thread}\n{stdout}{stderr}");
     }
 }

@@ -19,7 +19,8 @@ enum Source {
 }
 
 /// Files that the commands in the documentation name and readers have.
-const FILES: [(&str, Source); 12] = [
+const FILES: [(&str, Source); 13] = [
+    ("broker.toml", Source::Page("docs/guides/your-system.md")),
     ("cluster.toml", Source::Page("README.md")),
     ("web.toml", Source::Page("docs/guides/write-a-scenario.md")),
     ("my.toml", Source::Command("hbsim new my.toml")),
