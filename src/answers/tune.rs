@@ -107,7 +107,7 @@ fn answer(tuning: &Tuning) -> String {
     }
     match for_stall(tuning).map(|candidate| stall_sentence(tuning, candidate)) {
         Some(sentence) if tuning.meets_goals() => sentences.insert(0, sentence),
-        sentence => sentences.extend(sentence.or_else(|| unnoticed_stall_sentence(tuning))),
+        sentence => sentences.extend(sentence.or_else(|| assumption_about_stalls(tuning))),
     }
     sentences.extend(margin_sentence(tuning));
     if tuning.advice != Advice::NoSetting {
@@ -177,9 +177,14 @@ fn stall_sentence(tuning: &Tuning, candidate: &Candidate) -> String {
     }
 }
 
-/// Where heartbeats never wait for the application, that is an assumption of the scenario. Users must check it.
-fn unnoticed_stall_sentence(tuning: &Tuning) -> Option<String> {
+/// Whether heartbeats wait for the application is an assumption of the scenario. Users must check it, and can change it.
+fn assumption_about_stalls(tuning: &Tuning) -> Option<String> {
     let text = match tuning.goals.survival?.disturbance {
+        Some(Disturbance::Stall)
+            if tuning.advice != Advice::Keep && tuning.scenario.topology_properties().application_sends =>
+        {
+            "If another thread did the work, any stall would be survived."
+        }
         _ if tuning.scenario.stall_noticed_after().is_some() => return None,
         Some(Disturbance::Stall) => {
             "This assumes that heartbeats go on during a stall. If it stops them, too, ask for a pause instead."

@@ -260,6 +260,7 @@ fn check(system: &str, nodes: u32, conditions: &str, (detect, per_month): (f64, 
     );
     let output = hbsim(&command.split(' ').collect::<Vec<_>>());
     let result: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
+    assert!(matches!(output.code, Some(0 | 1)), "{command}\n{}", output.stderr);
     let is_met = output.code == Some(0);
     let recommendation = &result[if is_met { "recommendation" } else { "best" }];
     let text = |value: &Value| value.as_str().expect("a text").to_owned();

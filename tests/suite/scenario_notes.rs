@@ -177,3 +177,43 @@ fn lifeguard_keeps_starved_nodes_from_evicting_healthy_ones() {
     });
     assert!(without > 10 * with.max(1), "{with} and {without}");
 }
+
+/// Each fault hits one node once, in any phase. The figure is the share of runs with a false positive, derived by hand.
+#[test]
+fn connections_survive_what_their_rules_allow() {
+    const STALL: &str = "kind='pause',scope='application'";
+    for (preset, change, fault, seconds, share) in [
+        // A reply after the probe_timeout of 1 s counts. So the ping must come in the first 10 s of the fault.
+        ("websocket", "seed=1", STALL, 19.0, 0.0),
+        ("websocket", "seed=1", STALL, 30.0, 0.5),
+        ("redis-cluster", "seed=1", STALL, 14.0, 0.0),
+        ("redis-cluster", "seed=1", STALL, 19.0, 1.0),
+        ("redis-cluster", "topology.sent_by=process", STALL, 19.0, 0.0),
+        ("grpc-keepalive", "seed=1", STALL, 400.0, 0.0),
+        ("worker-ttl", "seed=1", STALL, 46.0, 1.0),
+        ("worker-ttl", "topology.sent_by=process", STALL, 46.0, 0.0),
+        // After a stall, pika reads first. After a pause, 80 to 110 s without a message can hold two checks 65 s apart.
+        ("rabbitmq", "seed=1", STALL, 80.0, 0.0),
+        ("rabbitmq", "seed=1", "kind='pause'", 80.0, 30.0 / 65.0),
+        ("rabbitmq", "topology.on_resume=messages", "kind='pause'", 80.0, 0.0),
+    ] {
+        const RUNS: u32 = 400;
+        let built_in = built_in::find(preset).expect("a preset");
+        let mut document = Document::parse(preset, built_in.text).expect("it is TOML");
+        let fault = format!("faults=[{{{fault},nodes='n0',at={{between=['11m','24m']}},for='{seconds}s'}}]");
+        for set in ["cluster.nodes=3", "duration=35m", change, &fault] {
+            document.set(set).expect(set);
+        }
+        let scenario = Scenario::read(&document, built_in.input_files()).expect("it is valid");
+        let is_harmed = |run: &u32| {
+            run_alone(&scenario, *run, &RunControl::default())
+                .expect("nothing stops it")
+                .outcome
+                .false_positives
+                > 0
+        };
+        let found = (0..RUNS).filter(is_harmed).count() as f64 / f64::from(RUNS);
+        let four_standard_errors = 4.0 * (share * (1.0 - share) / f64::from(RUNS)).sqrt();
+        assert!((found - share).abs() <= four_standard_errors, "{preset} {change} {fault}: {found}");
+    }
+}

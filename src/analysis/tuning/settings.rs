@@ -7,7 +7,7 @@ use crate::base::config::{Assignment, Document, InputFiles, parse_path};
 use crate::base::error::{Error, printable};
 use crate::base::units::numbers::precise_number;
 use crate::base::units::time::Span;
-use crate::model::detectors::{TimeoutKey, in_one_unit, rounded_up};
+use crate::model::detectors::{DetectorKind, TimeoutKey, in_one_unit, rounded_up};
 use crate::model::scenario::{Parameter, ParameterRole, Scenario};
 use crate::model::topologies::DetectionModel;
 
@@ -51,6 +51,9 @@ impl Setting {
 
     /// What users of a system call its timeout: the parameter, if that is most of the silence until a verdict.
     pub(crate) fn timeout(&self) -> Span {
+        if let DetectorKind::Unanswered(detector) = &self.scenario.detector.kind {
+            return detector.timeout;
+        }
         let silence = rounded_up(Span::from_seconds(self.scenario.time_scale().timeout));
         let parameter = self.scenario.parameters.iter().find(|one| one.role == Some(ParameterRole::Timeout));
         let stated = parameter.and_then(|one| Some(Span::from_seconds(one.unit?.seconds() * one.value?)));

@@ -87,12 +87,12 @@ impl NodeHistories {
 fn describe(effect: &FaultEffect) -> (NodeCondition, String) {
     let (condition, note) = match effect {
         FaultEffect::Crash { .. } => (NodeCondition::Crashed, "the process is gone"),
-        FaultEffect::Hang => (NodeCondition::Crashed, "the application hangs, but heartbeats continue"),
+        FaultEffect::Hang => (NodeCondition::Crashed, "the application hangs, but the process runs"),
         FaultEffect::Pause(pause) => match pause.scope {
             PauseScope::Process => (NodeCondition::Paused, "the process is paused"),
             PauseScope::Io => (NodeCondition::Paused, "input and output are blocked, but timers go on"),
             PauseScope::Application => {
-                (NodeCondition::Paused, "the application is paused, but heartbeats continue")
+                (NodeCondition::Paused, "the application is paused, but the process runs")
             }
         },
         FaultEffect::Partition(_) => {

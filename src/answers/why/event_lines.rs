@@ -188,6 +188,9 @@ impl EventDescriber<'_, '_> {
 
     /// Why a detector suspects the subject.
     fn silence_text(&self, Silence { since, deadline }: Silence, now: Time) -> String {
+        if self.context.scenario.detector.counts_late_replies() && since < deadline {
+            return format!("a probe was unanswered for {}", format_duration(now.max(since) - since));
+        }
         if self.context.scenario.detector.kind.implementation().counts_probes() || since >= deadline {
             return "it missed too many replies".to_owned();
         }

@@ -48,7 +48,7 @@ pub(super) fn explain_wrong_opinion(
     let answer = format!(
         "{observer} wrongly considered {subject} dead for {}, because {}.{effect}",
         if end > start { format_duration(end - start) } else { "a moment".to_owned() },
-        cause_text(cause, &observer, &subject),
+        own_doing(context, start, &subject).unwrap_or_else(|| cause_text(cause, &observer, &subject)),
     );
     let title = format!(
         "{}: wrong opinion {} of {total}, from {} to {}. {ending}",
@@ -69,6 +69,29 @@ pub(super) fn explain_wrong_opinion(
         clock: context.clock,
         reference: reasons.silent_since().map(|since| ("silence", since)),
     }
+}
+
+/// Whether the subject has closed its connection at this time, although it was alive.
+fn has_given_up(context: &IncidentContext<'_>, now: Time) -> bool {
+    context.scenario.topology_model().longest_delay.is_some()
+        && context
+            .events
+            .iter()
+            .any(|logged| logged.at == now && matches!(logged.event, Event::ConnectionClosed(_)))
+}
+
+/// The stall that has stopped the heartbeats or the replies of the subject at this time, if there is one.
+fn silencing_stall<'a>(context: &'a IncidentContext<'_>, now: Time) -> Option<&'a Period> {
+    let stall = context.last_fault(Some(context.subject), now, FaultEffect::stalls_application)?;
+    (context.scenario.topology_properties().needs_application() && now <= stall.until).then_some(stall)
+}
+
+/// A cause in the subject that the engine counts as a pause or as latency.
+fn own_doing(context: &IncidentContext<'_>, now: Time, subject: &str) -> Option<String> {
+    if has_given_up(context, now) {
+        return Some(format!("{subject} closed its connection"));
+    }
+    silencing_stall(context, now).map(|_| format!("the application of {subject} stalled"))
 }
 
 /// Describes a cause.
@@ -98,6 +121,12 @@ struct WrongOpinionExplanation<'i, 'a> {
 impl WrongOpinionExplanation<'_, '_> {
     /// The reason and the advice. Adds the settings that would have helped.
     fn paragraphs(&self, is_false_positive: bool, settings: &mut Vec<String>) -> Vec<String> {
+        if has_given_up(self.context, self.wrong_opinion.start) {
+            return vec![format!(
+                "{} had read no acknowledgement between two of its own checks, so it gave up before {} did.",
+                self.subject, self.observer
+            )];
+        }
         let reason = match self.wrong_opinion.cause {
             Cause::ReportedByOther => return vec![self.relayed()],
             Cause::Partition => self.partition(),
@@ -402,6 +431,13 @@ impl WrongOpinionExplanation<'_, '_> {
             let duration = duration_text(context.clock, Some(stall));
             return format!(
                 "The application of {} stalled{duration}. So the node left after {limit}.",
+                self.subject
+            );
+        }
+        if let Some(stall) = silencing_stall(context, now) {
+            let duration = duration_text(context.clock, Some(stall));
+            return format!(
+                "The application of {} stalled{duration}. It also sends the messages.",
                 self.subject
             );
         }

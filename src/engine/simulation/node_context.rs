@@ -39,6 +39,16 @@ impl<T: Topology, D: Detector> NodeContext<'_, '_, T, D> {
         IndexPair { observer: self.node_index, subject: self.index_of(subject) }
     }
 
+    #[inline(always)]
+    fn report_reply(&mut self, subject: NodeId, times: (Time, Time), is_late: bool) {
+        let (indices, now, channel) = (self.index_pair(subject), self.state.now, self.channel);
+        let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
+        for detector in detectors.iter_mut().filter(|detector| !is_late || detector.counts_late_replies()) {
+            let check = detector.heartbeat_received(node_order, indices, channel, times, now);
+            scheduler.check_deadline(detector.id, indices, check);
+        }
+    }
+
     /// The true time at which the clock of this node will show `at`.
     fn real_time_at(&self, at: Time) -> Time {
         let now = self.state.now;
@@ -181,22 +191,12 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
 
     #[inline(always)]
     fn reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time) {
-        let (indices, now, channel) = (self.index_pair(subject), self.state.now, self.channel);
-        let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
-        for detector in detectors {
-            let check = detector.heartbeat_received(node_order, indices, channel, (requested_at, sent), now);
-            scheduler.check_deadline(detector.id, indices, check);
-        }
+        self.report_reply(subject, (requested_at, sent), false);
     }
 
     #[cold]
     fn late_reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time) {
-        let (indices, now, channel) = (self.index_pair(subject), self.state.now, self.channel);
-        let (detectors, node_order, mut scheduler) = self.state.detectors_and_scheduler();
-        for detector in detectors.iter_mut().filter(|detector| detector.counts_late_replies()) {
-            let check = detector.heartbeat_received(node_order, indices, channel, (requested_at, sent), now);
-            scheduler.check_deadline(detector.id, indices, check);
-        }
+        self.report_reply(subject, (requested_at, sent), true);
     }
 
     fn next_heartbeat_announced(&mut self, subject: NodeId, sent: Time, period: Span) {

@@ -82,7 +82,7 @@ crate::table! {
     struct DependentKey {
         /// Its path in the scenario.
         key: String = required("detector.check.every"),
-        /// A formula of parameters. It can use `nodes`, and is then also calculated for `--nodes`.
+        /// A formula of parameters. One that uses `nodes`, the size of the cluster, always replaces its key.
         to: Formula = required("session.timeout.ms / 8"),
         /// A condition for parameters.
         when: Option<Formula> = optional().or("always"),
@@ -311,9 +311,7 @@ pub(crate) fn resolve(original: &Document) -> Result<Cow<'_, Document>, Error> {
     let mut values = Values::of(&parameters);
     if let Some(nodes) = original.root().get(&["cluster", NODES].map(str::to_owned)) {
         values.0.extend(nodes.lookup(&[]).map(|number| (NODES.to_owned(), number)));
-        if let SourceLocation::Argument(_) = nodes.origin {
-            origins.insert(NODES.to_owned(), nodes.origin.clone());
-        }
+        origins.insert(NODES.to_owned(), nodes.origin.clone());
     }
     let origin_in =
         |formula: &Formula| formula.paths.iter().find_map(|path| origins.get(&path.steps.join(".")));
@@ -439,17 +437,19 @@ impl Scenario {
 
     /// The configuration of the real system for some of its parameters.
     pub(crate) fn lines_of<'a>(&'a self, parameters: impl Iterator<Item = &'a Parameter>) -> Vec<String> {
-        let (mut lines, mut last_place, values) = (Vec::new(), "", Values::of(&self.parameters));
+        let (mut places, values) = (Vec::<Vec<String>>::new(), Values::of(&self.parameters));
         for parameter in parameters {
             let Some(value) = parameter.usable_value() else { continue };
             for [place, line] in parameter.lines(&values) {
-                if std::mem::replace(&mut last_place, place) != place {
-                    lines.push(format!("# {place}"));
+                let (heading, line) = (format!("# {place}"), line.replace("{}", &precise_number(value)));
+                match places.iter_mut().find(|lines| lines[0] == heading) {
+                    Some(lines) if lines.contains(&line) => (),
+                    Some(lines) => lines.push(line),
+                    None => places.push(vec![heading, line]),
                 }
-                lines.push(line.replace("{}", &precise_number(value)));
             }
         }
-        lines
+        places.concat()
     }
 
     /// What is known to be wrong with the values of the parameters, unless all have their defaults.

@@ -134,7 +134,7 @@ impl Centralized {
         }
         if self
             .connection_check
-            .is_some_and(|check| !self.acknowledge || check <= self.heartbeat_schedule.interval)
+            .is_some_and(|check| !self.acknowledge || check <= self.heartbeat_schedule.interval_range().max)
         {
             let reason = "no acknowledgement would arrive between two checks";
             let help = "write acknowledge = true, and make connection_check longer than interval";
@@ -286,7 +286,11 @@ impl Centralized {
         monitor_state.no_heartbeat_since_takeover.remove(&from);
         // The monitor cannot learn of it sooner, so the member needs no timer for its checks.
         let interval = self.heartbeat_schedule.interval;
-        if self.has_closed_connection(context, from, Time::ZERO + (sent.since_start().max(interval) - interval)) {
+        if self.has_closed_connection(
+            context,
+            from,
+            Time::ZERO + (sent.since_start().max(interval) - interval),
+        ) {
             return context.subject_left(from, context.now());
         }
         context.heartbeat_received(from, sent);

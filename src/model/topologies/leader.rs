@@ -30,9 +30,9 @@ use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
 use crate::engine::protocol::exchange::{ClusterView, Exchange, RoundTimes};
-use crate::engine::protocol::{ResumeOrder, 
+use crate::engine::protocol::{
     Authority, Context, DisconnectPolicy, ElectionRole, MissedTimers, Opinion, PayloadId, Properties,
-    Topology, Watches,
+    ResumeOrder, Topology, Watches,
 };
 use crate::model::topologies::shared::heartbeat_schedule::Phase;
 use state::MemberState;
@@ -315,7 +315,13 @@ impl Topology for Leader {
         }
     }
 
-    fn on_resumed(&self, state: &mut MemberState, context: &mut impl Context<Self>, pause: Span, _: ResumeOrder) {
+    fn on_resumed(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        pause: Span,
+        _: ResumeOrder,
+    ) {
         // Of the ticks that were due during the pause, only one is counted.
         let Some(tick) = self.tick.filter(|tick| pause > *tick) else { return };
         state.postpone_timeouts(pause - tick);

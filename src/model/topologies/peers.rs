@@ -85,6 +85,8 @@ pub(crate) struct MemberState {
     observer_distances: Box<[u32]>,
     /// By subject; empty if members send heartbeats.
     probes: Box<[Probes]>,
+    /// Replies to earlier probes are for an earlier process.
+    started_at: Time,
     quorum_state: QuorumState,
 }
 
@@ -260,6 +262,7 @@ impl Topology for Peers {
         let state = MemberState {
             observer_distances: self.draw_observer_distances(context),
             probes: vec![Probes::new(context.now()); probes].into_boxed_slice(),
+            started_at: context.now(),
             quorum_state: QuorumState::default(),
         };
         for number in 0..self.observers_per_member() {
@@ -316,7 +319,7 @@ impl Topology for Peers {
             Message::Reply(requested_at) => {
                 if self.close_probe(state, context.me(), from, requested_at) {
                     context.reply_received(from, requested_at, sent);
-                } else {
+                } else if requested_at >= state.started_at {
                     context.late_reply_received(from, requested_at, sent);
                 }
             }

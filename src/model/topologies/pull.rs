@@ -71,6 +71,8 @@ pub(crate) struct Prober {
     has_timers: bool,
     /// The id of the first node that it probes.
     first_subject: u32,
+    /// Replies to earlier probes are for an earlier process.
+    started_at: Time,
     /// By subject.
     probes: Vec<Probes>,
     /// The subjects whose next probe is due, and waits for the end of the last one.
@@ -85,6 +87,7 @@ impl Prober {
             has_timers: group.is_none(),
             group,
             first_subject: subjects.start,
+            started_at: now,
             probes: vec![Probes::new(now); subjects.len()],
             waiting: BTreeSet::new(),
             connected_at: BTreeMap::new(),
@@ -353,7 +356,7 @@ impl Topology for Pull {
                     let now = context.now();
                     self.plan_next_probe(prober, context, from, (now, self.heartbeat_schedule.interval));
                     context.reply_received(from, requested_at, sent);
-                } else {
+                } else if requested_at >= prober.started_at {
                     context.late_reply_received(from, requested_at, sent);
                 }
             }

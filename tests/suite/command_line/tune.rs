@@ -222,6 +222,7 @@ fn the_headline_and_the_lines_to_paste_name_exactly_what_must_change() {
             "leader-elect-lease-duration=160s and leader-elect-renew-deadline=131s",
             "--leader-elect-renew-deadline=131s",
         ),
+        ("rabbitmq --nodes 3 --survive stall=15m", "heartbeat=700", "heartbeat=700"),
         (
             "aws-target --nodes 3 --survive 10m",
             "HealthCheckIntervalSeconds=90 and UnhealthyThresholdCount=10",

@@ -192,6 +192,21 @@ fn a_real_system_gets_advice_in_its_own_names() {
             "Try: --set fall=",
             "default-server fall",
         ),
+        (
+            "worker-ttl --set faults.0={kind='pause',scope='application',nodes='n0',at='2m',for='1m'}",
+            "because the application of n0",
+            "\nttl=",
+        ),
+        (
+            "rabbitmq --set faults.0={kind='pause',nodes='n0',at='5m',for='119s'}",
+            "n0 closed its",
+            "\nheartbeat=",
+        ),
+        (
+            "websocket --set faults.0={kind='pause',nodes='n0',at='2m',for='1m'}",
+            "a probe was unanswered for",
+            "\nping_timeout=",
+        ),
         ("kubernetes-node", "In this system", "node-monitor-grace-period=50s sets the timeout"),
     ] {
         let text = hbsim_ok(&format!("why {arguments} --nodes 6").split(' ').collect::<Vec<_>>()).stdout;

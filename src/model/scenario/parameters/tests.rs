@@ -159,3 +159,18 @@ fn traps_and_lines_to_paste_do_not_depend_on_how_a_value_was_set() {
     }
     assert!(read("kubernetes-node", "node-monitor-grace-period=60").expect("valid").traps().is_empty());
 }
+
+#[test]
+fn keys_that_depend_on_the_size_of_the_cluster_follow_it() {
+    for (sets, interval, quorum) in [
+        ("cluster.nodes=3", "2s", 2),
+        ("cluster.nodes=6", "5s", 4),
+        ("cluster.nodes=20", "7.5s", 11),
+        ("cluster.nodes=6 cluster-node-timeout=4000", "2s", 4),
+        ("cluster.nodes=6 topology.quorum=2", "5s", 2),
+    ] {
+        let text = read("redis-cluster", sets).expect(sets).to_resolved_toml().expect(sets);
+        let keys = [format!("\ninterval = \"{interval}\"\n"), format!("\nquorum = {quorum}\n")];
+        assert!(keys.iter().all(|key| text.contains(key)), "{sets}\n{text}");
+    }
+}

@@ -56,7 +56,7 @@ fn with_direction_pull_members_probe_each_other() {
     config.on_timer(&mut state, member.at(1_300), Timer::ProbeTimeout(time(1_000)));
     assert_eq!(member.take_output(), "no reply from n1 since 1.3s");
     config.on_message(&mut state, member.at(1_400), N[1], time(1_350), reply);
-    assert_eq!(member.take_output(), "", "too late");
+    assert_eq!(member.take_output(), "late reply from n1");
 }
 
 #[test]

@@ -54,7 +54,7 @@ fn a_member_replies_to_a_probe() {
 #[test]
 fn a_reply_counts_until_the_probe_times_out() {
     for (times_out, arrives, expected) in
-        [(false, 5_300, "reply from n1, requested 5s, sent 5.1s"), (true, 6_001, "")]
+        [(false, 5_300, "reply from n1, requested 5s, sent 5.1s"), (true, 6_001, "late reply from n1")]
     {
         let (mut monitor, mut state) = probing();
         if times_out {
@@ -195,7 +195,7 @@ fn a_member_that_watches_the_monitors_probes_them() {
         time(5_900),
         Message::ProbeReply(time(5_000)),
     );
-    assert_eq!(member.take_output(), "", "too late");
+    assert_eq!(member.take_output(), "late reply from m0");
 }
 
 #[test]
