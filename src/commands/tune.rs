@@ -75,7 +75,7 @@ impl TuneCommand {
     }
 
     /// Adds what the same command would say with another `--in`, unless the conditions are the user's own, or that
-    /// takes too long. Two answers leave no room for it.
+    /// takes too long. Two answers, or an option with its warnings, leave no room for it.
     fn add_other_conditions(&self, tuning: &mut Tuning, steps: &mut Steps<'_>) -> Result<(), Error> {
         let own = tuning.scenario.conditions.as_ref().map_or("", |conditions| &conditions.name);
         let has_two_answers =
@@ -85,6 +85,7 @@ impl TuneCommand {
             || tuning.chosen.risks.is_expensive()
             || self.goals.count() > 0 && tuning.chosen.risks.cost > MAX_COST_AFTER_SEARCH
             || tuning.is_cut_short
+            || tuning.excluded.is_some()
             || has_two_answers && self.goals.false_positives.is_none()
             || built_in::find_conditions(own).is_none()
         {

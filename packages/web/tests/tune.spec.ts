@@ -11,11 +11,11 @@ test("a system is reviewed first, then goals give lines to copy, which can be wa
   await expect(answer(page)).toContainText("A dead machine is detected within 45 s");
   await expect(page.locator(".chart")).toContainText("other values of session.timeout.ms");
   await page.getByLabel("Detect a crash within").fill("40");
-  await expect(answer(page)).toContainText("Use session.timeout.ms=30000");
+  await expect(answer(page)).toContainText("Use session.timeout.ms=32000");
   await page.getByRole("button", { name: "Copy as Markdown" }).click();
-  expect(await page.evaluate(() => navigator.clipboard.readText())).toContain("| session.timeout.ms | 30000 |");
+  expect(await page.evaluate(() => navigator.clipboard.readText())).toContain("| session.timeout.ms | 32000 |");
   await page.getByRole("link", { name: "Watch it" }).click();
-  await expect(score(page)).toContainText(/Detection after (2[7-9]|30)/);
+  await expect(score(page)).toContainText(/Detection after (29|3[0-2])/);
 });
 
 for (const nearest of [/^Accept detection/, /^Accept .* false positives/]) {
@@ -50,7 +50,7 @@ test("the visitor's settings are the start of the search, also in its command", 
   await open(page, "#/tune?detect=40&nodes=50");
   await page.getByText("My current settings").click();
   await page.getByLabel("session.timeout.ms").fill("60000");
-  await expect(page.getByRole("row", { name: /^session.timeout.ms/ })).toHaveText(/30000.*60000/);
+  await expect(page.getByRole("row", { name: /^session.timeout.ms/ })).toHaveText(/32000.*60000/);
   await page.getByRole("button", { name: "Copy as Markdown" }).click();
   const command = (await page.evaluate(() => navigator.clipboard.readText())).match(/^hbsim tune .*$/m)?.[0];
   await expect(answer(page)).toHaveText(JSON.parse(shell(`${command} --format json`)).answer);
