@@ -386,6 +386,7 @@ fn presets_agree_with_the_samples_except_for_the_documented_differences() {
 
 /// Users check their own scenario with this test: `SAMPLES` names their folder. The default is the example of the guide.
 #[test]
+#[allow(clippy::print_stdout, reason = "users read the rows")]
 fn own_scenario_agrees_with_its_samples() {
     let folder = std::env::var_os("SAMPLES").map_or(file("example"), PathBuf::from);
     let (mut rows, mut agrees) = (vec![COLUMNS.to_owned()], true);

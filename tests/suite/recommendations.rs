@@ -230,7 +230,6 @@ fn check_sensitivity(cases: impl IntoIterator<Item = (String, &'static str)>) {
             let rows: Value = serde_json::from_str(&output.stdout).expect(&output.stderr);
             number(&rows[0]["false_positives_per_month"])
         });
-        println!("{cluster} in {conditions}: {usual} and {longer} a month");
         if usual.max(longer) >= ONCE_IN_TEN_YEARS && usual.max(longer) > 10.0 * usual.min(longer) {
             cliffs.push((cluster, conditions, usual, longer));
         }
@@ -323,7 +322,6 @@ fn recommendations_meet_their_goals_in_all_built_in_conditions() {
             [("quiet", rack), ("rack", rack), ("zone", zone), ("busy", busy), ("wan", wan)]
         {
             let (row, holds) = check(system, nodes, conditions, goals);
-            print!("{row}");
             table += &row;
             missed += if holds { "" } else { &row };
         }
