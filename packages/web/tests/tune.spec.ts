@@ -59,10 +59,10 @@ test("the visitor's settings are the start of the search, also in its command", 
 test("a stall has an answer of its own, and no option of the command line is shown", async ({ page }) => {
   await open(page, "#/tune?nodes=6");
   await expect(answer(page)).toContainText("survives a stall of");
-  await expect(page.locator(".tune")).not.toContainText(/--[a-z]/);
+  await expect(page.locator(".tune")).not.toContainText(/--[a-z]/, { useInnerText: true });
   await page.getByRole("spinbutton", { name: /^Survive a fault of/ }).fill("420");
   await expect(answer(page)).toContainText("If only the application stalls");
   await page.getByLabel("Kind of fault").selectOption("stall");
   await expect(answer(page)).toContainText(/^Use max.poll.interval.ms=\d+\. /);
-  await expect(page.locator(".tune")).not.toContainText(/--[a-z]/);
+  await expect(page.locator(".tune")).not.toContainText(/--[a-z]/, { useInnerText: true });
 });
