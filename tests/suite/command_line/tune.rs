@@ -149,8 +149,8 @@ fn questions_of_operators_get_the_change_that_solved_their_problem() {
             "kubernetes-eviction --nodes 6 --detect 180s",
             "Use tolerationSeconds=80.",
         ),
-        ("daydreamlive/DEMON#248", "websocket --nodes 10 --survive stall=60s", "Use ping_timeout=70."),
-        ("pika/pika#930", "rabbitmq --nodes 3 --survive stall=10m", "Use heartbeat=500."),
+        ("daydreamlive/DEMON#248", "websocket --nodes 10 --survive stall=60s", "Use ping_timeout=65."),
+        ("pika/pika#930", "rabbitmq --nodes 3 --survive stall=10m", "Use heartbeat=450."),
     ] {
         let ProgramOutput { code, stdout, stderr } = tune(question);
         let is_expected = code == Some(0) && stdout.starts_with(answer) && stdout.lines().count() <= 22;
