@@ -190,7 +190,7 @@ fn cost_of_member(scenario: &Scenario) -> Cost {
     }
     let cluster = scenario.cluster();
     let members = f64::from(cluster.members);
-    let (crashes, others): (Vec<_>, Vec<_>) = scenario.faults.iter().partition(|fault| fault.is_failure());
+    let (crashes, others): (Vec<_>, Vec<_>) = scenario.faults.iter().partition(|fault| fault.stops_nodes());
     let events = |fault: &&FaultConfig| fault.implementation().expected_events(&cluster, scenario.duration);
     let followed = crashes.iter().map(events).sum::<f64>() / 2.0
         + FollowedMembers::expected_sample(
@@ -209,7 +209,7 @@ fn fast_path_saving(scenario: &Scenario, messages_per_round: f64) -> f64 {
     const COST_OF_LOSS: f64 = 5.0;
     /// It is of little use unless this share of the exchanges ends before the next one.
     const USUAL_LATENCIES: f64 = 0.99;
-    let has_exchanges = scenario.topology_properties().has_exchanges && scenario.restart_policy().is_none();
+    let has_exchanges = scenario.topology_properties().has_exchanges && !scenario.has_unplanned_changes();
     let round_trip = 2.0 * scenario.network.default.latency.quantile(USUAL_LATENCIES);
     let overlaps = round_trip > scenario.heartbeat_timing().interval.seconds();
     if !has_exchanges || overlaps || !scenario.network.to_network().is_stable() {

@@ -287,7 +287,7 @@ impl<'a> FaultSampler<'a> {
         let (scenario, spacing) = (self.scenario, self.trials.spacing);
         // Failures of members at fixed times are only examples, and cause no false positives.
         let is_example = |fault: &FaultConfig| {
-            fault.is_failure() && !fault.implementation().affects_observers(&scenario.cluster())
+            fault.stops_nodes() && !fault.implementation().affects_observers(&scenario.cluster())
         };
         let is_typical = |fault: &FaultConfig| {
             is_example(fault) || fault.is_typical_in(scenario.warmup..scenario.duration)

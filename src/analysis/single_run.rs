@@ -87,6 +87,7 @@ pub fn simulate_scenarios(
         event_filter,
         keeps_history: scenarios.iter().any(|scenario| scenario.clients.is_some()),
         restart: scenario.restart_policy(),
+        startup: scenario.members.startup,
     };
     start_engine(scenarios, detector, &setup, control)
 }

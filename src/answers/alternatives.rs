@@ -20,7 +20,7 @@ pub(super) use clients::FAILED_PER_MONTH;
 pub(super) use tables::OVERVIEW_ROWS;
 
 /// The metrics that are shown of each alternative.
-const MAIN_METRICS: [Metric; 26] = [
+const MAIN_METRICS: [Metric; 27] = [
     Metric::FollowedNodes,
     Metric::Detected,
     Metric::Undetected,
@@ -47,15 +47,17 @@ const MAIN_METRICS: [Metric; 26] = [
     Metric::FailedRequestsPerMonthPause,
     Metric::FailedRequestsPerMonthFalsePositive,
     Metric::FailedRequestsPerMonthOverload,
+    Metric::FailedRequestsPerMonthDeployment,
 ];
 
 /// The sums that are shown per run.
-const SUMS_PER_RUN: [Metric; 6] = [
+const SUMS_PER_RUN: [Metric; 7] = [
     Metric::FailedRequests,
     Metric::FailedRequestsCrash,
     Metric::FailedRequestsPause,
     Metric::FailedRequestsFalsePositive,
     Metric::FailedRequestsOverload,
+    Metric::FailedRequestsDeployment,
     Metric::ConflictingWrites,
 ];
 

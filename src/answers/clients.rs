@@ -40,6 +40,12 @@ pub(super) const FAILURE_CAUSES: [CauseOfFailures; FailureCause::ALL.len()] = [
         total: Metric::FailedRequestsOverload,
         per_month: Metric::FailedRequestsPerMonthOverload,
     },
+    CauseOfFailures {
+        name: "nodes that leave or start",
+        heading: "#by nodes\nthat leave\nor start",
+        total: Metric::FailedRequestsDeployment,
+        per_month: Metric::FailedRequestsPerMonthDeployment,
+    },
 ];
 
 /// The end of a sentence that names the cause of most failed requests. It is empty if there is none.

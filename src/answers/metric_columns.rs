@@ -143,7 +143,7 @@ fn value_cell(estimate: Option<Estimate>) -> String {
 }
 
 /// The metrics that are written without `--all-columns`.
-const MAIN_METRICS: [Metric; 19] = [
+const MAIN_METRICS: [Metric; 22] = [
     Metric::Crashes,
     Metric::Undetected,
     Metric::DetectionMean,
@@ -155,6 +155,9 @@ const MAIN_METRICS: [Metric; 19] = [
     Metric::BytesPerSecond,
     Metric::FollowedNodes,
     Metric::Restarts,
+    Metric::Leaves,
+    Metric::LeaveMean,
+    Metric::JoinMean,
     Metric::FailoverMean,
     Metric::FailedRequests,
     Metric::Availability,
@@ -166,13 +169,15 @@ const MAIN_METRICS: [Metric; 19] = [
 ];
 
 /// Columns that are added if a count is not zero, with this count. The main columns alone would mislead then.
-const CONDITIONAL_COLUMNS: [(Metric, Metric); 9] = [
+const CONDITIONAL_COLUMNS: [(Metric, Metric); 11] = [
     (Metric::DetectedMean, Metric::Undetected),
     (Metric::StuckDown, Metric::StuckDown),
     (Metric::Leaderless, Metric::Leaderless),
     (Metric::TwoLeaders, Metric::TwoLeaders),
     (Metric::SplitBrain, Metric::SplitBrain),
     (Metric::UnfinishedFailovers, Metric::UnfinishedFailovers),
+    (Metric::UnnoticedLeaves, Metric::UnnoticedLeaves),
+    (Metric::FailedRequestsPerMonthDeployment, Metric::FailedRequestsPerMonthDeployment),
     (Metric::ConflictingWrites, Metric::ConflictingWrites),
     (Metric::ConflictingWrites, Metric::RejectedWrites),
     (Metric::RejectedWrites, Metric::RejectedWrites),

@@ -7,6 +7,7 @@ mod distribution;
 mod facts;
 pub(super) mod files;
 mod headline;
+mod membership;
 mod metrics;
 #[cfg(test)]
 mod tests;
@@ -99,7 +100,7 @@ impl RunReport<'_> {
             Question::FalsePositives => {
                 self.wrong_opinions_over_time().or_else(|| self.wrong_opinion_durations())
             }
-            Question::Detection => None,
+            Question::Detection | Question::Membership => None,
         };
         chart.or_else(|| self.detection_histogram())
     }

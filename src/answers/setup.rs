@@ -124,6 +124,8 @@ pub(super) fn conditions_text(scenario: &Scenario) -> String {
         let name = match fault.kind() {
             "crash" => "crashes",
             "hang" => "hung nodes",
+            "leave" => "planned leaves",
+            "join" => "joins",
             "pause" => "pauses",
             "partition" => "partitions",
             "slow" => "slow nodes",

@@ -283,9 +283,10 @@ impl<'a> Timeline<'a> {
     fn opinions(&self, node: NodeId, window: TimeRange) -> impl Iterator<Item = OpinionPeriod> {
         let NodeHistories { problems, opinions, verdicts, .. } = &self.histories;
         let each_decides = self.scenario.topology_properties().authority.counts_opinions();
-        let crashes = problems
-            .iter()
-            .filter(|fault| fault.value.node == node && fault.value.condition == NodeCondition::Crashed);
+        let crashes = problems.iter().filter(|fault| {
+            fault.value.node == node
+                && matches!(fault.value.condition, NodeCondition::Crashed | NodeCondition::Away)
+        });
         let crashes: Vec<TimeRange> = crashes.map(Lasting::seconds).collect();
         let verdicts =
             verdicts.iter().filter(move |_| !each_decides).map(|range| (range.value, range.seconds(), true));

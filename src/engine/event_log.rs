@@ -171,6 +171,9 @@ pub struct ActiveFault {
     /// Whether it is the crash by which an action restarts or fences the node.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub by_action: bool,
+    /// Whether it is the crash by which a node leaves, or the hang while its application starts.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub as_planned: bool,
 }
 
 /// A new opinion and its reason.

@@ -16,6 +16,7 @@ mod clocks;
 mod closed_connections;
 mod deadlines;
 mod evidence;
+mod membership;
 mod missing_messages;
 mod pause_guard;
 mod policy;
@@ -38,6 +39,7 @@ use crate::base::units::time::{Span, Time};
 use channels::Channels;
 use clocks::Clocks;
 use closed_connections::ClosedConnections;
+use membership::Returns;
 pub(crate) use missing_messages::DropReason;
 use missing_messages::MissingMessageLog;
 use pause_guard::PauseGuards;
@@ -97,6 +99,7 @@ pub(crate) struct FailureDetector<D: Detector> {
     clocks: Clocks,
     pause_guards: PauseGuards,
     closed_connections: ClosedConnections,
+    returns: Returns,
     /// The active network partitions.
     pub(super) partitions: Partitions,
     random_streams: RandomStreams,
@@ -184,6 +187,7 @@ impl<D: Detector> FailureDetector<D> {
             clocks: Clocks::new(policy.at_deadline),
             pause_guards: PauseGuards::default(),
             closed_connections: ClosedConnections::default(),
+            returns: Returns::default(),
             watched_pairs,
             random_streams,
             event_log: None,
@@ -481,7 +485,7 @@ impl<D: Detector> FailureDetector<D> {
             Opinion::Suspected => None,
             Opinion::Dead => {
                 self.reset_recovery(pair, Some(slot));
-                None
+                self.returns.is_timed(pair).then(|| self.schedule_check(pair, Some(slot), now)).flatten()
             }
         }
     }

@@ -13,13 +13,14 @@ pub(crate) mod digest;
 mod dissemination;
 pub(crate) mod history;
 mod leadership;
+mod membership;
 pub(crate) mod message_counts;
 pub(crate) mod peak_load;
 mod restarts;
 pub(crate) mod run_outcome;
 mod wrong_opinions;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use super::protocol::cluster::{Cluster, NodeId, Pair};
@@ -131,6 +132,12 @@ pub(crate) struct Scorer {
     killed: BTreeMap<NodeId, Time>,
     /// Whether the last verdict that has killed a node was a false positive.
     false_verdicts: BTreeMap<NodeId, bool>,
+    /// The nodes that have begun a planned leave, or have not joined yet.
+    absent: BTreeSet<NodeId>,
+    /// Those whose application has not finished its start.
+    starting: BTreeSet<NodeId>,
+    /// Those that have joined but are still marked down, and since when.
+    joining: BTreeMap<NodeId, Time>,
     /// Set if the run keeps it.
     pub history: Option<History>,
     /// What happens to a followed subject counts for all members that it stands for.
@@ -177,6 +184,9 @@ impl Scorer {
             new_verdicts: Vec::new(),
             killed: BTreeMap::new(),
             false_verdicts: BTreeMap::new(),
+            absent: BTreeSet::new(),
+            starting: BTreeSet::new(),
+            joining: BTreeMap::new(),
             history: None,
             followed: Rc::default(),
             outcome,
@@ -188,9 +198,14 @@ impl Scorer {
         node.0 < self.counted_nodes
     }
 
-    /// Whether a node is down or hangs. Then an observer that considers it dead is right.
+    /// Whether a node is down, hangs, leaves or starts. Then an observer that considers it dead is right.
     pub(crate) fn has_failed(&self, node: NodeId) -> bool {
         self.down[node.index()] || self.open_crashes.contains_key(&node)
+    }
+
+    /// Whether the process of a node is gone.
+    pub(crate) fn is_down(&self, node: NodeId) -> bool {
+        self.down[node.index()]
     }
 
     /// A status of a node begins or ends.

@@ -15,6 +15,7 @@ mod connection_close;
 pub(crate) mod event_queue;
 mod fast_path;
 mod faults;
+mod membership;
 mod messages;
 mod node_context;
 pub(crate) mod node_state;
@@ -43,12 +44,13 @@ use super::protocol::cluster::{Cluster, NodeId, Pair};
 use super::protocol::prefetch::prefetch;
 use super::protocol::{Detector, FaultEvent, MESSAGE_BYTES, PauseScope, Properties, Topology};
 use super::rng::RandomStreams;
-use crate::base::units::time::Time;
+use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::FaultEffect;
 use crate::engine::protocol::followed::FollowedMembers;
 use connection_close::ConnectionClose;
 use event_queue::Queue;
 use fast_path::FastPath;
+use membership::MembershipStep;
 use node_context::NodeContext;
 use node_state::{NodeFlag, NodeState};
 use paused_nodes::TimerPosition;
@@ -81,6 +83,20 @@ pub(crate) struct RunSetup<'a> {
     pub keeps_history: bool,
     /// Set if nodes are restarted after a verdict. Then there is no fast path, and only one detector.
     pub restart: Option<RestartPolicy>,
+    /// How long the application of a member needs to start, except at the beginning of the run.
+    pub startup: Span,
+}
+
+impl RunSetup<'_> {
+    fn has_planned_absences(&self) -> bool {
+        let is_absence = |event: &FaultEvent| matches!(event, FaultEvent::Begin { effect, .. } if effect.is_planned_absence());
+        self.faults.iter().any(|(_, event)| is_absence(event))
+    }
+
+    /// Whether nodes change at times that are not in the plan of the faults. The fast path must know them all.
+    fn has_unplanned_changes(&self) -> bool {
+        self.restart.is_some() || self.startup > Span::ZERO || self.has_planned_absences()
+    }
 }
 
 /// The result of a run.
@@ -163,6 +179,9 @@ fn failure_detector<D: Detector>(
     scorer.history = setup.keeps_history.then(History::default);
     if setup.restart.is_some() {
         scorer.count_restarts();
+    }
+    if setup.has_planned_absences() {
+        scorer.count_leaves_and_joins();
     }
     let channels = (network.channel_count(), network.required_channels);
     let mut detector = FailureDetector::new(settings, cluster, properties, channels, random_streams, scorer);
@@ -248,6 +267,8 @@ enum ScheduledEvent<M, T> {
     Restart(NodeId, RestartStep),
     /// A node leaves if its application is still stalled.
     StallLimit(NodeIndex),
+    /// A node leaves or starts.
+    Membership(NodeId, MembershipStep),
 }
 
 /// A message on its way, with its sender and receiver.
@@ -423,6 +444,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             }
             ScheduledEvent::Restart(node, step) => self.handle_restart_step(node, step),
             ScheduledEvent::StallLimit(node_index) => self.stall_limit_reached(node_index),
+            ScheduledEvent::Membership(node, step) => self.handle_membership_step(node, step),
         }
     }
 

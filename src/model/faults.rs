@@ -19,7 +19,7 @@ mod timing;
 
 use std::ops::Range;
 
-use crate::base::config::FileLoader;
+use crate::base::config::{FileLoader, TableReader};
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::Cluster;
 use crate::engine::protocol::{Fault, FaultContext, FaultEvent};
@@ -38,6 +38,8 @@ crate::family! {
     pub enum FaultConfig, a "fault" read with FaultReadContext<'_>, seen as dyn Fault;
     "crash" => crash::Crash,
     "hang" => hang::Hang,
+    "leave" => leave::Leave,
+    "join" => join::Join,
     "pause" => pause::Pause,
     "slow" => slow::Slow,
     "partition" => partition::Partition,
@@ -52,9 +54,24 @@ impl FaultConfig {
         matches!(self, FaultConfig::Crash(_))
     }
 
-    /// Whether it is a crash or a hang, which observers should detect.
-    pub(crate) fn is_failure(&self) -> bool {
-        matches!(self, FaultConfig::Crash(_) | FaultConfig::Hang(_))
+    /// Whether nodes do no work during it, and observers should know that.
+    pub(crate) fn stops_nodes(&self) -> bool {
+        self.failure_timing().is_some()
+    }
+
+    /// Whether nodes leave or join as planned.
+    pub(crate) fn changes_members(&self) -> bool {
+        matches!(self, FaultConfig::Leave(_) | FaultConfig::Join(_))
+    }
+
+    /// Whether a new process of a node starts because of it.
+    pub(crate) fn starts_nodes(&self) -> bool {
+        match self {
+            FaultConfig::Crash(_) | FaultConfig::Leave(_) => {
+                self.failure_timing().and_then(FaultTiming::duration).is_some()
+            }
+            _ => matches!(self, FaultConfig::Join(_)),
+        }
     }
 
     /// How often it starts in the whole cluster, per second, if that stands for the long term. Failures at fixed times are
@@ -73,12 +90,13 @@ impl FaultConfig {
         let target = match self {
             FaultConfig::Crash(crash) => Some(&crash.schedule.nodes),
             FaultConfig::Hang(hang) => Some(&hang.schedule.nodes),
+            FaultConfig::Leave(leave) => Some(&leave.schedule.nodes),
             FaultConfig::Pause(pause) => Some(&pause.schedule.nodes),
             FaultConfig::Slow(slow) => Some(&slow.schedule.nodes),
             FaultConfig::ClockDrift(drift) => Some(&drift.schedule.nodes),
             FaultConfig::Partition(partition) => partition.isolate.as_ref(),
             FaultConfig::Degrade(degrade) => degrade.nodes.as_ref(),
-            FaultConfig::Replay(_) => None,
+            FaultConfig::Join(_) | FaultConfig::Replay(_) => None,
         };
         target.is_some_and(Target::is_all_at_once)
     }
@@ -93,11 +111,13 @@ impl FaultConfig {
         matches!(self, FaultConfig::Replay(replay) if replay.events.iter().any(|event| event.kind == kind))
     }
 
-    /// When a crash or a hang occurs.
+    /// When a crash, a hang, a leave or a join occurs.
     pub(crate) fn failure_timing(&self) -> Option<&FaultTiming> {
         match self {
             FaultConfig::Crash(crash) => Some(crash.schedule.timing()),
             FaultConfig::Hang(hang) => Some(hang.schedule.timing()),
+            FaultConfig::Leave(leave) => Some(leave.schedule.timing()),
+            FaultConfig::Join(join) => Some(&join.timing),
             _ => None,
         }
     }
@@ -132,12 +152,31 @@ pub(crate) struct FaultReadContext<'a> {
     pub regions: Option<&'a [(String, Range<u32>)]>,
     /// Whether the topology elects a leader.
     pub has_leader: bool,
+    /// Whether members can leave and join as planned.
+    pub allows_leaves: bool,
     /// Whether all nodes run on the same machine.
     pub has_one_host: bool,
     /// The duration of the run.
     pub duration: Span,
     /// Loads the files that the scenario names.
     pub loader: &'a FileLoader,
+}
+
+impl FaultReadContext<'_> {
+    /// Reports an error unless these nodes can leave and join.
+    fn check_membership(&self, nodes: &Target, table: &TableReader<'_>) {
+        if !self.allows_leaves {
+            let reason = "leaves and joins need the topology centralized, pull, gossip, swim or hierarchical, and cannot be part of conditions";
+            table.report(
+                "kind",
+                reason,
+                "write kind = \"crash\" with connections = \"refused\" for a node that just stops",
+            );
+        } else if nodes.includes_observer(&self.cluster) {
+            let help = "write nodes = \"all\" for all members; for a monitor, write kind = \"crash\"";
+            table.report("nodes", "only members can leave and join", help);
+        }
+    }
 }
 
 /// Plans all faults of one run, sorted by time. Simultaneous events keep the order of the faults in the

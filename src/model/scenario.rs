@@ -123,6 +123,9 @@ crate::table! {
         /// the conditions does not affect them.
         #[serde(skip_serializing_if = "std::ops::Not::not")]
         pub one_host: bool = default(false),
+        /// How long the application of a node needs after a join or a restart until it works. Its process runs already.
+        #[serde(skip_serializing_if = "Span::is_zero")]
+        pub startup: Span = default(Span::ZERO),
     }
     one_of [nodes] or [regions];
 }
@@ -262,7 +265,7 @@ impl Scenario {
         let count = members.as_ref().map(ClusterConfig::node_count);
         let regions = members.as_ref().map(|members| &members.regions[..]);
         let topology = table.required_table("topology", "kind = \"centralized\"", |table| {
-            TopologyConfig::read_for(table, count, regions.unwrap_or_default())
+            TopologyConfig::read_for(table, count, regions.unwrap_or_default(), has_leaves(document))
         });
         let members_or_unknown = count.unwrap_or(UNKNOWN_NODE_COUNT);
         let unknown = Cluster {
@@ -295,12 +298,14 @@ impl Scenario {
             cluster,
             regions,
             has_leader: properties.as_ref().is_none_or(|properties| properties.elects_leader),
+            allows_leaves: properties.as_ref().is_none_or(|properties| properties.leave_takes.is_some()),
             has_one_host: members.as_ref().is_some_and(|members| members.one_host),
             duration: keys.as_ref().map_or(Span::LONGEST, |keys| keys.duration),
             loader,
         };
         let (actions, clients) = read_actions_and_clients(table, &context, properties.as_ref());
         let conditions = table.entry("conditions").and_then(|entry| {
+            let context = FaultReadContext { allows_leaves: false, ..context };
             Conditions::read_name_or_table(&entry.value, &table.position("conditions"), &context)
         });
         let conditions =
@@ -373,6 +378,18 @@ impl Scenario {
         self.actions?.restart_policy()
     }
 
+    /// The time after its start in which a node does not work yet, or is not checked.
+    pub(crate) fn time_to_start(&self) -> Span {
+        self.members.startup.max(self.verdict.policy.map_or(Span::ZERO, |policy| policy.initial_delay))
+    }
+
+    /// Whether nodes change at times that no fault names. Then a run has no fast path.
+    pub(crate) fn has_unplanned_changes(&self) -> bool {
+        self.restart_policy().is_some()
+            || self.time_to_start() > Span::ZERO
+            || self.faults.iter().any(FaultConfig::changes_members)
+    }
+
     /// The number of nodes whose crashes are measured.
     pub(crate) fn watched_nodes(&self) -> u32 {
         self.topology_properties().subjects(self.cluster())
@@ -411,6 +428,13 @@ impl Scenario {
         toml::to_string(&Scenario { faults: self.own_faults().to_vec(), ..self.clone() })
             .map_err(|error| Error::system(format!("cannot write the scenario as TOML: {error}")))
     }
+}
+
+/// The topology must know this, but faults can only be read after it.
+fn has_leaves(document: &Document) -> bool {
+    let is_leave = |fault: &Value| matches!(fault.get(&["kind".to_owned()]).map(|kind| &kind.kind), Some(ValueKind::Text(kind)) if kind == "leave");
+    let faults = document.root().get(&["faults".to_owned()]).map(|faults| &faults.kind);
+    matches!(faults, Some(ValueKind::List(faults)) if faults.iter().any(is_leave))
 }
 
 fn read_actions_and_clients(

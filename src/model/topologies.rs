@@ -43,6 +43,8 @@ pub(crate) struct TopologyReadContext<'a> {
     pub members: Option<u32>,
     /// The name and the members of each region. Empty if the scenario has no regions.
     pub regions: &'a [(String, Range<u32>)],
+    /// Whether nodes leave as planned. Otherwise results have no columns for the messages of that.
+    pub has_leaves: bool,
 }
 
 impl TopologyReadContext<'_> {
@@ -74,11 +76,12 @@ impl TopologyConfig {
         table: &mut TableReader<'_>,
         members: Option<u32>,
         regions: &[(String, Range<u32>)],
+        has_leaves: bool,
     ) -> Option<TopologyConfig> {
         // If it is invalid, the other keys are read, too, to find all errors.
         let heartbeat_schedule = HeartbeatSchedule::read(table, &()).or_else(|| defaults(&()))?;
         let has_interval = table.has("interval");
-        let context = TopologyReadContext { heartbeat_schedule, has_interval, members, regions };
+        let context = TopologyReadContext { heartbeat_schedule, has_interval, members, regions, has_leaves };
         TopologyConfig::read(table, &context)
     }
 

@@ -30,7 +30,8 @@ fn suspicions(scenario: &Scenario, fault: &FaultConfig) -> f64 {
         lengths.map_or(1.0, |lengths| lengths.tail(scenario.heartbeat_timing().interval.seconds()));
     let each = match fault {
         FaultConfig::Partition(_) => SUSPICIONS_PER_CUT_OFF_MEMBER,
-        FaultConfig::Pause(_) | FaultConfig::Crash(_) | FaultConfig::Hang(_) => 1.0,
+        FaultConfig::Pause(_) => 1.0,
+        _ if fault.stops_nodes() => 1.0,
         // They are mostly too mild for a probe to fail.
         _ => 0.0,
     };

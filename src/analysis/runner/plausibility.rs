@@ -2,7 +2,7 @@
 
 use crate::base::units::time::Time;
 use crate::engine::outcome::message_counts::MessageCounts;
-use crate::engine::outcome::run_outcome::{CrashRecord, Outcome, WrongOpinion};
+use crate::engine::outcome::run_outcome::{CrashRecord, LeavesAndJoins, Outcome, WrongOpinion};
 use crate::engine::protocol::cluster::NodeId;
 use crate::model::clients::ClientOutcome;
 use crate::model::metrics::RunRecord;
@@ -61,6 +61,9 @@ fn has_plausible_counts(outcome: &Outcome) -> bool {
         && are_counts(&[outcome.false_positives, outcome.stuck_down, outcome.flaps])
         && are_counts(&[leadership.elections, leadership.unnecessary_elections])
         && are_counts(&[restarts.count, restarts.unnecessary, restarts.repeated])
+        && outcome.leaves_and_joins.is_none_or(|LeavesAndJoins { leaves, known, known_to_all, joins }| {
+            are_counts(&[leaves, known_to_all.count, joins.count]) && known.count <= leaves
+        })
         && outcome.wrong_opinions_ended <= outcome.wrong_opinions_total()
         && outcome.wrong_opinions.len() as u64 <= outcome.wrong_opinions_total()
 }

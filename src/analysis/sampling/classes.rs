@@ -332,7 +332,7 @@ impl FaultSampler<'_> {
             };
         // A long failure is rightly detected, but a short one may only be when it is over. So no length of these is sure.
         let is_short_failure =
-            self.scenario.faults[fault].is_failure() && lengths.quantile(0.5) < self.trials.spacing.reaction;
+            self.scenario.faults[fault].stops_nodes() && lengths.quantile(0.5) < self.trials.spacing.reaction;
         let survived = if is_short_failure { 0.0 } else { self.sure_share() * self.survived(exposure)? };
         let rate = self.exposures[exposure].count() as f64 / recurrence.period.seconds();
         let edges = edges(

@@ -413,6 +413,7 @@ impl<'a> Trials<'a> {
             event_filter: None,
             keeps_history: false,
             restart: scenario.restart_policy(),
+            startup: scenario.members.startup,
         };
         let work = (cost * 1e6) as u64;
         self.control.plan(work);

@@ -65,7 +65,7 @@ struct Rounds {
 pub(super) fn lasting_faults(scenario: &Scenario) -> Vec<FaultConfig> {
     let cluster = scenario.cluster();
     let lasting = |fault: &FaultConfig| {
-        let is_replaced = fault.is_failure() && !fault.implementation().affects_observers(&cluster);
+        let is_replaced = fault.stops_nodes() && !fault.implementation().affects_observers(&cluster);
         let recurs = matches!(fault, FaultConfig::Replay(_)) || fault.long_term_rate(&cluster).is_some();
         fault
             .as_permanent(scenario.warmup..scenario.duration)

@@ -190,6 +190,8 @@ pub struct ConditionPeriod {
 pub enum NodeCondition {
     /// The process has crashed.
     Crashed,
+    /// The node has left as planned, has not joined yet, or is starting.
+    Away,
     /// The process is paused.
     Paused,
     /// A network partition separates the node from others.
@@ -205,6 +207,7 @@ impl NodeCondition {
     pub(crate) const fn name(self) -> &'static str {
         match self {
             NodeCondition::Crashed => "crashed",
+            NodeCondition::Away => "away",
             NodeCondition::Paused => "paused",
             NodeCondition::Partitioned => "partitioned",
             NodeCondition::Degraded => "degraded",

@@ -113,6 +113,7 @@ fn lane_symbol(lane: &Lane, TimeRange { from, until }: TimeRange) -> (char, &'st
         Some(NodeCondition::Crashed) => ('x', "crashed"),
         Some(NodeCondition::Paused) => ('p', "paused"),
         Some(NodeCondition::Partitioned) => ('/', "partitioned"),
+        Some(NodeCondition::Away) => ('_', "away"),
         Some(NodeCondition::Degraded) => ('~', "degraded"),
         Some(NodeCondition::Leader)
             if states.clone().any(|state| state.condition == NodeCondition::Partitioned) =>

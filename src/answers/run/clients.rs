@@ -19,7 +19,22 @@ impl RunReport<'_> {
             return Vec::new();
         }
         let failed = self.is_about_clients().then(|| self.failed_sentence());
-        [self.writes_sentence(), self.failover_sentence(), failed].into_iter().flatten().collect()
+        let (writes, failover) = (self.writes_sentence(), self.failover_sentence());
+        match self.total(Metric::Leaves) > 0.0 && self.is_about_clients() {
+            true => {
+                [writes, self.harmless_leaves_sentence(), failed, failover].into_iter().flatten().collect()
+            }
+            false => [writes, failover, failed].into_iter().flatten().collect(),
+        }
+    }
+
+    /// Says so if requests only fail for other reasons.
+    fn harmless_leaves_sentence(&self) -> Option<String> {
+        // A leave can also overload the other nodes.
+        let by_leaves =
+            self.total(Metric::FailedRequestsDeployment) + self.total(Metric::FailedRequestsOverload);
+        (by_leaves == 0.0 && self.total(Metric::FailedRequests) > 0.0)
+            .then(|| "No request fails because of a planned leave.".to_owned())
     }
 
     pub(super) fn restart_loop_sentence(&self) -> Option<String> {

@@ -20,7 +20,8 @@ impl RunReport<'_> {
         let per_run = |total: f64| short_number(total / self.runs());
         let scenario = self.scenario;
         let duration = short_duration(scenario.duration.seconds());
-        let reason = if self.total(Metric::FalsePositives) == 0.0 && self.total(Metric::Crashes) > 0.0 {
+        let has_restarts = self.total(Metric::Crashes) > 0.0 || self.has_leaves_or_joins();
+        let reason = if self.total(Metric::FalsePositives) == 0.0 && has_restarts {
             ", until restarted nodes are marked up"
         } else {
             ""
@@ -28,6 +29,8 @@ impl RunReport<'_> {
         let facts = [
             ("detection time", Some(self.detection_fact())),
             ("undetected", if_any(Metric::Undetected, &|count| self.undetected_fact(count))),
+            ("leaves", self.membership_fact(Metric::Leaves, Metric::LeaveMean)),
+            ("joins", self.membership_fact(Metric::Joins, Metric::JoinMean)),
             ("failover time", self.failover_fact()),
             ("failed requests", self.failed_requests_fact()),
             ("restarts", self.restarts_fact()),

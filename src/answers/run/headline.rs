@@ -21,6 +21,7 @@ pub(super) enum Question {
     FalsePositives,
     Spread,
     Detection,
+    Membership,
 }
 
 impl Question {
@@ -32,6 +33,7 @@ impl Question {
             Question::FalsePositives => "How often is a living node declared dead?",
             Question::Spread => "Who knows of a crash, and when?",
             Question::Detection => "How soon is a crash detected?",
+            Question::Membership => "How soon does the cluster know of a leave or a join?",
         }
     }
 }
@@ -51,6 +53,8 @@ impl RunReport<'_> {
             Question::Partition
         } else if self.total(Metric::Undetected) > false_positives {
             Question::Undetected
+        } else if self.has_leaves_or_joins() && false_positives + self.total(Metric::Crashes) == 0.0 {
+            Question::Membership
         } else if 10.0 * false_positives >= self.total(Metric::Crashes) {
             Question::FalsePositives
         } else if spreads && self.spread_sentence().is_some() {
@@ -81,9 +85,16 @@ impl RunReport<'_> {
             Question::Partition => vec![Some(self.partition_sentence()), false_positives],
             Question::FalsePositives => vec![false_positives, detection],
             Question::Spread => vec![self.spread_sentence(), false_positives],
-            Question::Undetected | Question::Detection => vec![detection, false_positives],
+            Question::Undetected | Question::Detection | Question::Membership => {
+                vec![detection, false_positives]
+            }
         };
         let mut sentences: Vec<String> = sentences.into_iter().flatten().collect();
+        // What clients experience says more, and the figures below the answer have these times.
+        if !self.is_about_clients() {
+            let position = if question == Question::Membership { 0 } else { sentences.len() };
+            sentences.splice(position..position, self.membership_sentences());
+        }
         // A failure that is not detected explains what clients experience.
         let is_cause = question == Question::Undetected;
         let position = if self.is_about_clients() { usize::from(is_cause) } else { sentences.len() };
@@ -143,7 +154,7 @@ impl RunReport<'_> {
 
     /// What sentences call the failures of this scenario.
     fn failure_noun(&self) -> &'static str {
-        let mut failures = self.scenario.faults.iter().filter(|fault| fault.is_failure());
+        let mut failures = self.scenario.faults.iter().filter(|fault| fault.stops_nodes());
         if failures.all(|fault| !fault.is_crash()) { "hung node" } else { "crash" }
     }
 

@@ -9,7 +9,7 @@ use crate::model::metrics::Metric;
 
 /// The labels and the metrics. Indented rows are details, which are left out if they are zero or repeat the row that they
 /// belong to.
-const ROWS: [(&str, Metric); 45] = [
+const ROWS: [(&str, Metric); 51] = [
     ("crashes", Metric::Crashes),
     ("  detected", Metric::Detected),
     ("  ended before detection", Metric::Missed),
@@ -39,6 +39,12 @@ const ROWS: [(&str, Metric); 45] = [
     ("  of working nodes", Metric::UnnecessaryRestarts),
     ("  before the node was back", Metric::RepeatedRestarts),
     ("downtime by restarts", Metric::RestartDowntime),
+    ("leaves", Metric::Leaves),
+    ("  not noticed", Metric::UnnoticedLeaves),
+    ("time until a leave is known, mean", Metric::LeaveMean),
+    ("  to all observers", Metric::LeaveAllMean),
+    ("joins", Metric::Joins),
+    ("time until a join is known, mean", Metric::JoinMean),
     ("failovers", Metric::Failovers),
     ("failover time, mean", Metric::FailoverMean),
     ("failover time, max", Metric::FailoverMax),

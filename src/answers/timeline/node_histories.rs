@@ -63,8 +63,14 @@ impl NodeHistories {
         for Period { event, from, until } in event_log.periods(window.until) {
             let from = from.max(window.from);
             match event {
+                // It is part of an absence, which is shown.
+                Event::FaultStarted(ActiveFault {
+                    as_planned: true,
+                    effect: FaultEffect::Crash { .. },
+                    ..
+                }) => (),
                 Event::FaultStarted(fault) => {
-                    let (condition, note) = describe(&fault.effect);
+                    let (condition, note) = describe(&fault);
                     for node in affected_nodes(&fault, nodes, cluster) {
                         let value =
                             NodeProblem { node, condition, note: note.clone(), by_action: fault.by_action };
@@ -84,8 +90,13 @@ impl NodeHistories {
 }
 
 /// The condition of a node that is affected by a fault, and a note about it.
-fn describe(effect: &FaultEffect) -> (NodeCondition, String) {
-    let (condition, note) = match effect {
+fn describe(fault: &ActiveFault) -> (NodeCondition, String) {
+    let (condition, note) = match &fault.effect {
+        FaultEffect::Leave { .. } => {
+            (NodeCondition::Away, "the node drains its requests, and stops as planned")
+        }
+        FaultEffect::NotJoined => (NodeCondition::Away, "the node has not joined yet"),
+        FaultEffect::Hang if fault.as_planned => (NodeCondition::Away, "the application is starting"),
         FaultEffect::Crash { .. } => (NodeCondition::Crashed, "the process is gone"),
         FaultEffect::Hang => (NodeCondition::Crashed, "the application hangs, but the process runs"),
         FaultEffect::Pause(pause) => match pause.scope {

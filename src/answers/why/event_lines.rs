@@ -212,6 +212,15 @@ impl EventDescriber<'_, '_> {
         );
         match (&fault.effect, starts) {
             (FaultEffect::Crash { .. }, true) if fault.by_action => format!("an action kills {node}"),
+            (FaultEffect::Crash { .. }, true) if fault.as_planned => format!("{node} stops"),
+            (FaultEffect::Crash { .. }, false) if fault.as_planned => format!("{node} starts"),
+            (FaultEffect::Hang, true) if fault.as_planned => format!("the application of {node} is starting"),
+            (FaultEffect::Hang, false) if fault.as_planned => {
+                format!("the application of {node} has started")
+            }
+            (FaultEffect::Leave { .. }, true) => format!("{node} begins to leave"),
+            (FaultEffect::NotJoined, true) => format!("{node} is no member yet"),
+            (FaultEffect::Leave { .. } | FaultEffect::NotJoined, false) => format!("{node} joins"),
             (FaultEffect::Crash { .. }, true) => format!("{node} crashes"),
             (FaultEffect::Crash { .. }, false) => format!("{node} restarts"),
             (FaultEffect::Hang, true) => format!("{node} hangs"),

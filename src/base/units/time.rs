@@ -106,6 +106,11 @@ impl Span {
         self.0 as f64 / 1e9
     }
 
+    /// Whether it takes no time.
+    pub(crate) fn is_zero(&self) -> bool {
+        *self == Span::ZERO
+    }
+
     /// Multiplies by a whole number, up to the longest span.
     #[inline]
     pub fn times(self, count: u64) -> Span {

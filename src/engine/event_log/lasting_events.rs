@@ -20,6 +20,7 @@ enum State {
     /// The rate limit delays the verdict that this subject is dead.
     VerdictDelayed(NodeId),
     Crashed,
+    Absent,
     OtherFault(u64),
     /// The verdict for the cluster that this subject is dead.
     DeclaredDead(NodeId),
@@ -36,6 +37,7 @@ fn state_change(event: &Event) -> Option<(StateOfNode, bool)> {
             let state = match &fault.effect {
                 FaultEffect::Crash { .. } => State::Crashed,
                 FaultEffect::Hang => State::Hung,
+                FaultEffect::Leave { .. } | FaultEffect::NotJoined => State::Absent,
                 FaultEffect::Pause(pause) => State::Paused(pause.scope),
                 _ => State::OtherFault(fault.id),
             };

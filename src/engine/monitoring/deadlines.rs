@@ -50,6 +50,9 @@ impl<D: Detector> FailureDetector<D> {
             Opinion::Trusted => self.suspect(node_order, pair, slot, now),
             Opinion::Dead => {
                 self.reset_recovery(pair, slot);
+                if self.returns.stop_timeout(pair) {
+                    self.scorer.start_timed_out(node_order.node_at(pair.subject));
+                }
                 None
             }
         }

@@ -27,6 +27,9 @@ impl<D: Detector> FailureDetector<D> {
         let opinion = self.subject(pair, slot).opinion;
         if opinion == Opinion::Dead {
             self.scorer.heartbeat_from_dead(pair.ids(node_order), sent, now);
+            if self.is_awaited(pair.subject, sent) {
+                return None;
+            }
         }
         if now > self.deadline(pair, slot, &self.subject(pair, slot).history) {
             return None; // The heartbeat is so old that its deadline has passed.
@@ -41,6 +44,7 @@ impl<D: Detector> FailureDetector<D> {
         // Cancels the check that would have confirmed the suspicion. `schedule_check` plans a normal one.
         subject.next_check = Time::NEVER;
         self.reset_recovery(pair, slot);
+        self.returns.stop_timeout(pair);
         if let Some(queues) = &mut self.verdict_queues {
             queues.trusted(pair.observer, node_order.node_at(pair.subject));
             self.schedule_verdicts(pair.observer, now);

@@ -280,6 +280,16 @@ impl<D: Detector> FailureDetector<D> {
         self.schedule_earliest_table_check(observer, now)
     }
 
+    /// Gives a subject a state of its own, unless it has one. Returns false if it is in no table.
+    pub(super) fn take_from_table(&mut self, node_order: &NodeOrder, pair: IndexPair) -> bool {
+        let entry = self.scorer.followed.entry_of(node_order.node_at(pair.subject));
+        let Some(entry) = entry.filter(|_| self.watched_pairs.has_tables()) else { return false };
+        if !self.tables.is_untrusted(pair) {
+            self.move_to_untrusted(pair, entry);
+        }
+        true
+    }
+
     fn move_to_untrusted(&mut self, pair: IndexPair, number: usize) {
         let detector = &self.policy.detector;
         let table = &mut self.tables.tables[pair.observer.as_usize()];

@@ -18,6 +18,9 @@ crate::table! {
         pub probation: Span = default(Span::ZERO),
         /// How many heartbeats in a row a dead node must send before it is trusted again.
         pub successes: u32 = default(1).at_least(1),
+        /// How long observers wait after a node has started, before they trust it again or have it restarted.
+        #[serde(skip_serializing_if = "Span::is_zero")]
+        pub initial_delay: Span = default(Span::ZERO),
         /// After a longer pause, an observer suspects and declares no node dead for this time.
         #[serde(serialize_with = "serialize_guard")]
         pub local_pause_guard: Option<PauseGuard> = default(GuardOrOff(None)).above(0).or("`\"off\"`") => local_pause_guard.0,
@@ -32,6 +35,7 @@ impl VerdictPolicy {
         confirm_after: Span::ZERO,
         probation: Span::ZERO,
         successes: 1,
+        initial_delay: Span::ZERO,
         local_pause_guard: None,
         limit: None,
     };

@@ -139,6 +139,7 @@ impl Scorer {
     fn mark_up(&mut self, subject: NodeId, now: Time) {
         self.subjects.get_or_default(subject).marked_down_since = None;
         self.record(subject, Status::MarkedDown, false, now);
+        self.count_if_joined(subject, now);
         if let Some(crash) = self.open_crashes.get_mut(&subject) {
             crash.marked_up(now);
         }

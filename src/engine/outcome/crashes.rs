@@ -16,8 +16,7 @@ use crate::engine::protocol::cluster::{NodeId, Pair};
 pub(super) struct OpenCrash {
     /// `declared` is set as soon as it is final.
     record: CrashRecord,
-    /// Whether an action has killed a node that had not failed. Such a crash does not count.
-    is_by_action: bool,
+    kind: FailureKind,
     /// Detections up to this time are final.
     final_until: Option<Time>,
     /// Final detections that their observers have forgotten.
@@ -28,6 +27,15 @@ pub(super) struct OpenCrash {
     marked_up_for: Span,
 }
 
+/// As what the results count it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum FailureKind {
+    Crash,
+    Leave,
+    /// An action has killed a node that had not failed, or the node has not joined yet.
+    NotCounted,
+}
+
 /// When an observer started to watch a node, and when it detected its crash.
 #[derive(Clone, Copy)]
 struct Detection {
@@ -36,10 +44,10 @@ struct Detection {
 }
 
 impl OpenCrash {
-    fn new(record: CrashRecord, is_by_action: bool) -> OpenCrash {
+    fn new(record: CrashRecord, kind: FailureKind) -> OpenCrash {
         OpenCrash {
             record,
-            is_by_action,
+            kind,
             final_until: None,
             forgotten: BTreeMap::new(),
             marked_up_since: None,
@@ -92,6 +100,11 @@ impl Scorer {
 
     /// A node crashes or begins to hang. If it hangs already, that failure continues.
     pub(crate) fn node_failed(&mut self, node: NodeId, now: Time) {
+        let kind = if self.killed.contains_key(&node) { FailureKind::NotCounted } else { FailureKind::Crash };
+        self.open_failure(node, kind, now);
+    }
+
+    pub(super) fn open_failure(&mut self, node: NodeId, kind: FailureKind, now: Time) {
         if !self.counts(node) || self.open_crashes.contains_key(&node) {
             return;
         }
@@ -119,7 +132,7 @@ impl Scorer {
             all_detected: None,
             declared: None,
         };
-        self.open_crashes.insert(node, OpenCrash::new(crash, self.killed.contains_key(&node)));
+        self.open_crashes.insert(node, OpenCrash::new(crash, kind));
     }
 
     /// A node restarts, and with it `pairs` pairs, as in [`Scorer::node_crashed`]. `observers` are those that
@@ -140,8 +153,11 @@ impl Scorer {
         self.recount_majorities(now);
     }
 
-    /// A node works again, after a crash or a hang.
+    /// A node works again, after a crash or a hang, unless it is leaving or starting.
     pub(crate) fn node_recovered(&mut self, node: NodeId, observers: &[NodeId], now: Time) {
+        if self.absent.contains(&node) || self.starting.contains(&node) {
+            return;
+        }
         let Some(mut crash) = self.open_crashes.remove(&node) else { return };
         crash.record.restarted = Some(now);
         self.close_crash(crash, observers, now);
@@ -229,7 +245,7 @@ impl Scorer {
 
     pub(super) fn close_crash(&mut self, mut open: OpenCrash, observers: &[NodeId], now: Time) {
         let mut crash = open.record;
-        if crash.at < self.count_from || open.is_by_action {
+        if crash.at < self.count_from || open.kind == FailureKind::NotCounted {
             return;
         }
         let not_before_crash = |time: Time| time.max(crash.at);
@@ -247,6 +263,9 @@ impl Scorer {
                 crash.declared.or(self.marked_down_since(crash.node)).map(not_before_crash)
             }
         };
+        if open.kind == FailureKind::Leave {
+            return self.count_leave(&crash);
+        }
         open.marked_down(now);
         let undetected = (crash.declared.unwrap_or(now) - crash.at) + open.marked_up_for;
         self.outcome.undetected_downtime_nanos += u128::from(undetected.nanos());

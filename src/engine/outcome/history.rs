@@ -20,13 +20,28 @@ pub enum Status {
     Crashed {
         /// Whether the host answers "connection refused".
         refuses_connections: bool,
-        /// Whether an action has ended it because of a false positive.
-        by_mistake: bool,
+        /// Why it is gone.
+        reason: StopReason,
     },
+    /// Its application is starting.
+    Starting,
     /// The cluster has marked it down.
     MarkedDown,
     /// It considers itself the leader.
     Leading,
+}
+
+/// Why a process does not run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StopReason {
+    /// It has crashed, or an action has ended it because it had failed.
+    Failure,
+    /// An action has ended it because of a false positive.
+    FalsePositive,
+    /// The node has left as planned.
+    Left,
+    /// The node is no member yet.
+    NotJoined,
 }
 
 /// The periods of all nodes. One that has not ended lasts until [`Time::AFTER_ANY_RUN`].

@@ -261,6 +261,8 @@ pub struct Outcome {
     pub leadership: Option<Leadership>,
     /// `None` if no action restarts nodes.
     pub restarts: Option<Restarts>,
+    /// `None` if no node leaves or joins as planned.
+    pub leaves_and_joins: Option<LeavesAndJoins>,
     /// Set if the counts and times of living nodes are estimates from a sample of them.
     pub sample: Option<SampleOfMembers>,
     /// A hash of all results, including wrong opinions that are not recorded in detail.
@@ -306,6 +308,44 @@ pub struct Restarts {
     pub repeated: u64,
     /// The time that they took, in nanoseconds.
     pub downtime_nanos: u128,
+}
+
+/// The planned leaves and joins in one run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct LeavesAndJoins {
+    /// The number of leaves.
+    pub leaves: u64,
+    /// The times from a leave until the node was marked down, if it was.
+    pub known: Durations,
+    /// The same until all observers considered it dead.
+    pub known_to_all: Durations,
+    /// The times from a join until the node was marked up, if it was.
+    pub joins: Durations,
+}
+
+/// Enough of some durations for their mean.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct Durations {
+    /// Their number.
+    pub count: u64,
+    /// Their sum.
+    pub nanos: u128,
+}
+
+impl Extend<Span> for Durations {
+    fn extend<I: IntoIterator<Item = Span>>(&mut self, durations: I) {
+        for duration in durations {
+            self.count += 1;
+            self.nanos += u128::from(duration.nanos());
+        }
+    }
+}
+
+impl Durations {
+    /// Their sum in seconds, and their number.
+    pub fn seconds_and_count(self) -> (f64, f64) {
+        (self.nanos as f64 / 1e9, self.count as f64)
+    }
 }
 
 impl WrongOpinion {
@@ -369,6 +409,13 @@ impl Outcome {
         if let Some(Restarts { count, unnecessary, repeated, downtime_nanos }) = self.restarts {
             [count, unnecessary, repeated].into_iter().for_each(|count| digest.add(count));
             digest.add_wide(downtime_nanos);
+        }
+        if let Some(LeavesAndJoins { leaves, known, known_to_all, joins }) = self.leaves_and_joins {
+            digest.add(leaves);
+            for Durations { count, nanos } in [known, known_to_all, joins] {
+                digest.add(count);
+                digest.add_wide(nanos);
+            }
         }
         self.digest = digest;
     }

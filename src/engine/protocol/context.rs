@@ -20,6 +20,10 @@ pub(crate) trait Context<T: Topology + ?Sized> {
     fn cluster(&self) -> Cluster;
     /// The present time.
     fn now(&self) -> Time;
+    /// Whether this node has begun a planned leave.
+    fn is_leaving(&self) -> bool {
+        false
+    }
 
     // Random numbers. They depend on the purpose and on what they are for, never on the order of events.
 
@@ -73,7 +77,8 @@ pub(crate) trait Context<T: Topology + ?Sized> {
     fn late_reply_received(&mut self, subject: NodeId, requested_at: Time, sent: Time);
     /// Reports that `subject` did not answer in time.
     fn reply_missed(&mut self, subject: NodeId, missed: MissedReply);
-    /// Reports that `subject` said at `sent` that it leaves. It is suspected at once, until a later heartbeat arrives.
+    /// Reports that `subject` said at `sent` that it leaves. If it has planned that, it counts as dead until it has joined
+    /// again. Otherwise it is suspected at once, until a later heartbeat arrives.
     fn subject_left(&mut self, subject: NodeId, sent: Time);
     /// Reports that the heartbeat that was just received, sent at `sent`, announced the next one after `period`.
     fn next_heartbeat_announced(&mut self, subject: NodeId, sent: Time, period: Span);

@@ -52,6 +52,14 @@ pub enum FaultEffect {
     },
     /// The application does no work, which is a failure of the node. Several hangs end with the last one, or with a crash.
     Hang,
+    /// The node says that it leaves, and stops later. It joins again when no such fault is active at the node.
+    Leave {
+        /// How long it still works.
+        #[serde(rename = "drain_s")]
+        drain: Span,
+    },
+    /// The node is no member yet, and all others know that. It joins as after a leave.
+    NotJoined,
     /// The process is paused. It resumes when no pause fault is active at the node. A crash ends all pauses,
     /// and a process that is down cannot be paused.
     Pause(PauseEffect),
@@ -77,6 +85,11 @@ impl FaultEffect {
     /// An ordinary pause.
     pub(crate) const fn pause(scope: PauseScope) -> FaultEffect {
         FaultEffect::Pause(PauseEffect { scope, receive_buffer: u32::MAX, on_resume: None })
+    }
+
+    /// Whether the node is away as planned.
+    pub(crate) fn is_planned_absence(&self) -> bool {
+        matches!(self, FaultEffect::Leave { .. } | FaultEffect::NotJoined)
     }
 
     /// Whether the application does no work, while the rest of the process runs.

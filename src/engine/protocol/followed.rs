@@ -181,6 +181,7 @@ fn exposures(members: u32, faults: &[(Time, FaultEvent)], end: Time) -> Vec<Expo
             let Some(exposure) = exposures.get_mut(member as usize) else { continue };
             match effect {
                 FaultEffect::Crash { .. } | FaultEffect::Hang => exposure.crashes = true,
+                FaultEffect::Leave { .. } | FaultEffect::NotJoined => exposure.crashes = true,
                 FaultEffect::Partition(_) => exposure.cut_off = exposure.cut_off.max((length, side)),
                 FaultEffect::Pause(_) => exposure.paused = exposure.paused.max(length),
                 _ => exposure.disturbed = exposure.disturbed.max(length),

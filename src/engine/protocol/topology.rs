@@ -93,8 +93,13 @@ pub(crate) trait Topology: Sync {
     /// A handshake is complete: the connection that this node has opened to `to` can carry messages.
     fn on_connected(&self, _node: &mut Self::Node, _context: &mut impl Context<Self>, _to: NodeId) {}
 
-    /// This node tells its observers that it leaves. The engine calls it after [`Properties::stall_limit`].
+    /// This node tells its observers that it leaves. Needs [`Properties::leave_takes`] or [`Properties::stall_limit`].
     fn leave(&self, _node: &mut Self::Node, _context: &mut impl Context<Self>) {}
+
+    /// The run begins without a member, which joins later.
+    fn begin_without(&self, _node: &mut Self::Node, context: &mut impl Context<Self>, member: NodeId) {
+        context.subject_left(member, Time::ZERO);
+    }
 
     /// The process continues after a pause. Its timers and messages follow.
     fn on_resumed(
@@ -196,6 +201,8 @@ pub struct Properties {
     pub application_sends: bool,
     /// A member leaves if its application does no work for this long.
     pub stall_limit: Option<Span>,
+    /// How long a member must go on running to tell the others of a planned leave; `None` if it cannot tell them.
+    pub leave_takes: Option<Span>,
     /// The kind of messages that the host answers, even while the process is paused.
     pub host_message: Option<usize>,
     /// What a process does first after a pause.

@@ -4,17 +4,18 @@
 
 use std::sync::Arc;
 
+use super::membership::{fault_id_of_start, fault_id_of_stop};
 use super::paused_nodes::{PausedNode, TimerPosition};
 use super::restarts::fault_id_of_action;
 use super::state::SimulationState;
 use super::{EventLoop, EventOf, InFlight, ScheduledEvent};
-use crate::base::units::time::Time;
+use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::{ActiveFault, Event, MessageStep};
 use crate::engine::monitoring::IndexPair;
 use crate::engine::network::receive_queue::{ReceiveQueue, UNLIMITED_CAPACITY};
 use crate::engine::network::tcp::DisconnectPolicy;
 use crate::engine::node_order::NodeIndex;
-use crate::engine::outcome::history::Status;
+use crate::engine::outcome::history::{Status, StopReason};
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::{
     Detector, FaultEffect, FaultEvent, FaultTarget, Latency, MissedTimers, PauseEffect, PauseScope,
@@ -56,7 +57,9 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             }
             (FaultEffect::Pause(pause), Some(node_index)) => state.pause(node_index, fault_id, *pause),
             (FaultEffect::Hang, Some(node_index)) => state.hang(node_index, fault_id),
-            _ => true,
+            _ => node
+                .filter(|_| effect.is_planned_absence())
+                .is_none_or(|node| state.add_absence(node, effect)),
         };
         if !has_effect {
             return;
@@ -69,6 +72,9 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             }
             (FaultEffect::Hang, Some((node, _))) => {
                 state.detectors.iter_mut().for_each(|detector| detector.scorer.node_failed(node, state.now))
+            }
+            (FaultEffect::Leave { .. } | FaultEffect::NotJoined, Some((node, node_index))) => {
+                self.absence_started(node, node_index)
             }
             (FaultEffect::SlowProcessing(distribution), Some((_, node_index))) => {
                 state.slow_down(node_index, fault_id, distribution)
@@ -110,7 +116,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
                 let hangs = state.faults.hangs.entry(state.node_order.node_at(node_index)).or_default();
                 hangs.remove(&fault_id) && hangs.is_empty()
             }
-            _ => true,
+            _ => node.filter(|_| effect.is_planned_absence()).is_none_or(|node| state.remove_absence(node)),
         };
         if !has_ended {
             return;
@@ -119,6 +125,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         state.add_to_history(node, effect, false);
         match (effect, node.zip(node_index)) {
             (FaultEffect::Crash { .. }, Some((node, node_index))) => self.node_restarted(node, node_index),
+            (FaultEffect::Leave { .. } | FaultEffect::NotJoined, Some((node, _))) => self.absence_ended(node),
             (FaultEffect::Hang, Some((node, node_index))) => {
                 let observers = state.observers_of(node);
                 for detector in &mut state.detectors {
@@ -162,10 +169,17 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         let state = &mut self.state;
         let observers = state.observers_of(node);
         let pairs = state.counted_pairs_of(node);
+        let is_member = state.setup.cluster.is_member(node);
         for detector in &mut state.detectors {
+            if is_member && state.setup.startup > Span::ZERO {
+                detector.scorer.startup_began(node, state.now);
+            }
             detector.scorer.node_restarted(node, pairs, &observers, state.now);
         }
         self.nodes[node_index.as_usize()] = state.start_node(self.topology, node_index);
+        if is_member {
+            self.member_started(node, node_index);
+        }
         self.notify_observers();
     }
 
@@ -387,13 +401,13 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         for scorer in self.detectors.iter_mut().map(|detector| &mut detector.scorer) {
             match (effect, node) {
                 (&FaultEffect::Crash { refuses_connections }, Some(node)) => {
-                    let by_mistake = scorer.is_killed_by_mistake(node);
-                    scorer.record(
-                        node,
-                        Status::Crashed { refuses_connections, by_mistake },
-                        begins,
-                        self.now,
-                    );
+                    let reason = match self.faults.absences.get(&node) {
+                        Some(absence) if absence.has_left => StopReason::Left,
+                        Some(_) => StopReason::NotJoined,
+                        None if scorer.is_killed_by_mistake(node) => StopReason::FalsePositive,
+                        None => StopReason::Failure,
+                    };
+                    scorer.record(node, Status::Crashed { refuses_connections, reason }, begins, self.now);
                 }
                 (FaultEffect::Hang, Some(node)) => scorer.record(node, Status::Hung, begins, self.now),
                 (FaultEffect::Pause(pause), Some(node)) => {
@@ -565,7 +579,9 @@ fn resume_step<M, T>(event: &ScheduledEvent<M, T>, order: ResumeOrder) -> Resume
 }
 
 fn active_fault(id: u64, node: Option<NodeId>, effect: &FaultEffect) -> ActiveFault {
-    ActiveFault { id, node, effect: effect.clone(), by_action: node.map(fault_id_of_action) == Some(id) }
+    let by_action = node.map(fault_id_of_action) == Some(id);
+    let as_planned = node.is_some_and(|node| [fault_id_of_stop(node), fault_id_of_start(node)].contains(&id));
+    ActiveFault { id, node, effect: effect.clone(), by_action, as_planned }
 }
 
 /// In parts per million. A clock never stops, however many faults slow it down.

@@ -87,6 +87,10 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
         self.state.now
     }
 
+    fn is_leaving(&self) -> bool {
+        self.state.faults.absences.contains_key(&self.me)
+    }
+
     fn random(&self, purpose: RandomPurpose, about: NodeId) -> Random {
         let generation = self.state.node_states[self.node_index.as_usize()].generation();
         self.state
@@ -231,7 +235,13 @@ impl<T: Topology, D: Detector> Context<T> for NodeContext<'_, '_, T, D> {
     }
 
     fn subject_left(&mut self, subject: NodeId, sent: Time) {
-        self.state.suspect_at_once(self.index_pair(subject), sent);
+        let (indices, now) = (self.index_pair(subject), self.state.now);
+        if self.state.faults.absences.contains_key(&subject) {
+            let (detectors, node_order, _) = self.state.detectors_and_scheduler();
+            detectors.iter_mut().for_each(|detector| detector.subject_left(node_order, indices, now));
+        } else {
+            self.state.suspect_at_once(indices, sent);
+        }
     }
 
     fn suspect(&mut self, subject: NodeId, reason: SuspicionReason) {

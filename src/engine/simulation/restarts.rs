@@ -1,5 +1,6 @@
 //! Restarts nodes that are declared dead. No other action changes a node, so no other is part of the simulation.
 
+use super::membership::fault_id_of_stop;
 use super::{EventLoop, ScheduledEvent};
 use crate::base::units::time::Span;
 use crate::engine::protocol::cluster::NodeId;
@@ -39,7 +40,8 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         for node in state.detectors[0].scorer.take_verdicts() {
             let is_restarting =
                 state.faults.kill_times.get(&node).is_some_and(|time| state.now < *time + policy.takes);
-            if state.setup.cluster.is_member(node) && !is_restarting {
+            let is_spared = state.detectors[0].is_awaited(state.node_order.index_of(node), state.now);
+            if state.setup.cluster.is_member(node) && !is_restarting && !is_spared {
                 state.faults.kill_times.insert(node, state.now + policy.after);
                 state.schedule(state.now + policy.after, ScheduledEvent::Restart(node, RestartStep::Kill));
             }
@@ -69,6 +71,9 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         let (setup, now) = (self.state.setup, self.state.now);
         let Some(policy) = &setup.restart else { return };
         let state = &mut self.state;
+        if state.faults.absences.contains_key(&node) {
+            return; // It has left in the meantime.
+        }
         state.faults.kill_times.insert(node, now);
         state.detectors[0].scorer.node_killed(node, is_repeated, now);
         state.schedule(now + policy.takes, ScheduledEvent::Restart(node, RestartStep::Start));
@@ -81,10 +86,12 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         }
     }
 
-    /// A restart ends all crashes of the node, such as the one that was its reason.
+    /// A restart ends all crashes of the node, such as the one that was its reason. A node that has left stays away.
     fn end_crashes(&mut self, node: NodeId) {
-        let crashes = self.state.faults.by_id.iter().filter(|(_, (affected, effect))| {
-            *affected == Some(node) && matches!(effect, FaultEffect::Crash { .. })
+        let crashes = self.state.faults.by_id.iter().filter(|(fault_id, (affected, effect))| {
+            *affected == Some(node)
+                && **fault_id != fault_id_of_stop(node)
+                && matches!(effect, FaultEffect::Crash { .. })
         });
         let fault_ids: Vec<u64> = crashes.map(|(fault_id, _)| *fault_id).collect();
         fault_ids.into_iter().for_each(|fault_id| self.end_fault(fault_id));

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::fast_path::FastPath;
+use super::membership::Absence;
 use super::node_context::NodeContext;
 use super::paused_nodes::PausedNodes;
 use super::simultaneous::SimultaneousEvents;
@@ -83,6 +84,7 @@ pub(super) struct ActiveFaults<'a, T: Topology> {
     pub(super) hangs: BTreeMap<NodeId, BTreeSet<u64>>,
     /// When an action last killed a node, or will kill it.
     pub(super) kill_times: BTreeMap<NodeId, Time>,
+    pub(super) absences: BTreeMap<NodeId, Absence>,
 }
 
 impl<T: Topology> ActiveFaults<'_, T> {
@@ -96,6 +98,7 @@ impl<T: Topology> ActiveFaults<'_, T> {
             blocked_processes: PausedNodes::new(),
             hangs: BTreeMap::new(),
             kill_times: BTreeMap::new(),
+            absences: BTreeMap::new(),
         }
     }
 
@@ -178,8 +181,11 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
         let cluster = setup.cluster;
         let seconds = if setup.counts_by_second { setup.end.second() as usize + 1 } else { 0 };
         let allows_fast_path = properties.has_exchanges && setup.network.is_stable();
-        let uses_fast_path =
-            uses_fast_path && allows_fast_path && setup.event_filter.is_none() && setup.restart.is_none();
+        let uses_fast_path = uses_fast_path
+            && allows_fast_path
+            && setup.event_filter.is_none()
+            && !setup.has_unplanned_changes()
+            && !detectors.iter().any(FailureDetector::has_initial_delay);
         let pairs: usize = detectors.iter().map(FailureDetector::pair_count).sum();
         let mut state = SimulationState {
             topology,

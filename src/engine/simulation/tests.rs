@@ -125,6 +125,7 @@ fn simulate_topology<T: Topology>(
     control: &RunControl,
 ) -> Option<EngineOutput> {
     let verdict = VerdictPolicy {
+        initial_delay: Span::ZERO,
         confirm_after: Span::ZERO,
         probation: Span::ZERO,
         successes: 1,
@@ -150,6 +151,7 @@ fn simulate_topology<T: Topology>(
         counts_by_second: end < 100,
         keeps_history: false,
         restart: None,
+        startup: Span::ZERO,
         event_filter: None,
     };
     simulate(topology, &run, &[policy], control)?.pop()

@@ -46,7 +46,8 @@ pub(super) fn add(clients: &Clients, timelines: &[NodeTimeline], tally: &mut Tal
     for timeline in timelines {
         let troubles = timeline.seen_from_outside();
         let failing = failing_attempts(&troubles, clients.timeout, FOREVER);
-        let mut removed = removed_by_verdicts(clients, timeline);
+        let mut removed = removed_by_verdicts(clients, timeline)
+            .under(timeline.not_joined.with_value(FailureCause::Deployment));
         if let Some(breaker) = clients.breaker {
             let open = open_periods(breaker, clients, &failing, &removed, &mut changes);
             removed = open.under(removed);
@@ -90,13 +91,11 @@ fn add_changes(troubles: &Troubles, failing: &Troubles, removed: &Removals, chan
         );
     }
     for (period, cause) in removed.iter() {
-        let has_failed =
-            troubles.within(period.clone()).any(|(_, trouble)| trouble.cause == FailureCause::Crash);
-        changes.extend(Change::at_both_ends(
-            period,
-            if has_failed { FailureCause::Crash } else { cause },
-            State::Removed,
-        ));
+        let has_occurred = |cause: &FailureCause| {
+            troubles.within(period.clone()).any(|(_, trouble)| trouble.cause == *cause)
+        };
+        let cause = FailureCause::OF_RIGHT_VERDICTS.into_iter().find(has_occurred).unwrap_or(cause);
+        changes.extend(Change::at_both_ends(period, cause, State::Removed));
     }
 }
 

@@ -17,12 +17,21 @@ pub enum FailureCause {
     FalsePositive,
     /// The nodes in service have too little capacity.
     Overload,
+    /// Its node has left as planned, or is still starting.
+    Deployment,
 }
 
 impl FailureCause {
     /// All causes, in the same order.
-    pub const ALL: [FailureCause; 4] =
-        [FailureCause::Crash, FailureCause::Pause, FailureCause::FalsePositive, FailureCause::Overload];
+    pub const ALL: [FailureCause; 5] = [
+        FailureCause::Crash,
+        FailureCause::Pause,
+        FailureCause::FalsePositive,
+        FailureCause::Overload,
+        FailureCause::Deployment,
+    ];
+    /// With these, it is right to take a node out of service.
+    pub(super) const OF_RIGHT_VERDICTS: [FailureCause; 2] = [FailureCause::Crash, FailureCause::Deployment];
 }
 
 /// What clients experience in one run. Requests are rates, so their numbers can have fractions.

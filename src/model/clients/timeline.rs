@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::FailureCause;
 use super::periods::{Periods, without_last};
 use crate::base::units::time::{Span, Time};
-use crate::engine::outcome::history::Status;
+use crate::engine::outcome::history::{Status, StopReason};
 
 /// The end of everything that does not end in the run.
 pub(super) const FOREVER: Time = Time::AFTER_ANY_RUN;
@@ -38,6 +38,8 @@ pub(super) struct NodeTimeline {
     /// The periods in which the process is gone, and why.
     pub down: Periods<FailureCause>,
     pub cut_off: Periods,
+    /// Clients do not know the node yet.
+    pub not_joined: Periods,
     /// Even a verdict that is withdrawn at once starts the actions, so these can be empty.
     pub marked_down: Vec<Range<Time>>,
     pub leading: Vec<Range<Time>>,
@@ -53,14 +55,15 @@ impl NodeTimeline {
                 Status::Leading => timeline.leading.push(period),
                 Status::CutOff => timeline.cut_off.push(period, ()),
                 Status::Paused(_) => pauses.push(period, Trouble::PAUSE),
-                Status::Hung => {
-                    failures.push(period, Trouble { cause: FailureCause::Crash, ..Trouble::PAUSE })
-                }
-                Status::Crashed { refuses_connections, by_mistake } => {
-                    let cause = if by_mistake { FailureCause::FalsePositive } else { FailureCause::Crash };
-                    let symptom = if refuses_connections { Symptom::Refused } else { Symptom::Lost };
-                    timeline.down.push(period.clone(), cause);
-                    failures.push(period, Trouble { cause, symptom });
+                Status::Hung => failures.push(period, Trouble::HANG),
+                Status::Starting => failures.push(period, Trouble::START),
+                Status::Crashed { refuses_connections, reason } => {
+                    let trouble = Trouble::of_stop(refuses_connections, reason);
+                    timeline
+                        .not_joined
+                        .extend((reason == StopReason::NotJoined).then(|| (period.clone(), ())));
+                    timeline.down.push(period.clone(), trouble.cause);
+                    failures.push(period, trouble);
                 }
             }
         }
@@ -75,6 +78,17 @@ impl NodeTimeline {
 
 impl Trouble {
     pub(super) const PAUSE: Trouble = Trouble { cause: FailureCause::Pause, symptom: Symptom::Waiting };
+    pub(super) const HANG: Trouble = Trouble { cause: FailureCause::Crash, symptom: Symptom::Waiting };
+    pub(super) const START: Trouble = Trouble { cause: FailureCause::Deployment, symptom: Symptom::Refused };
+
+    pub(super) fn of_stop(refuses_connections: bool, reason: StopReason) -> Trouble {
+        let cause = match reason {
+            StopReason::Failure => FailureCause::Crash,
+            StopReason::FalsePositive => FailureCause::FalsePositive,
+            StopReason::Left | StopReason::NotJoined => FailureCause::Deployment,
+        };
+        Trouble { cause, symptom: if refuses_connections { Symptom::Refused } else { Symptom::Lost } }
+    }
 
     pub(super) fn refused(cause: FailureCause) -> Trouble {
         Trouble { cause, symptom: Symptom::Refused }

@@ -43,6 +43,7 @@ impl Crash {
         let timing = self.schedule.timing();
         let start_window = match timing.start_times() {
             StartTimes::Random(_) => Span::LONGEST,
+            _ if timing.is_staggered() => Span::ZERO,
             StartTimes::Scheduled { first: MinMax { min: earliest, max: latest }, .. } => latest - earliest,
         };
         CrashProfile {

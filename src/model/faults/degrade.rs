@@ -40,9 +40,7 @@ crate::table! {
 
 impl Degrade {
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
-        if let Some(nodes) = &self.nodes {
-            self.timing.check_random_choice(nodes, table, context);
-        }
+        self.timing.check_nodes(self.nodes.as_ref(), table, context);
     }
 
     fn targets(&self) -> impl Iterator<Item = &Target> {

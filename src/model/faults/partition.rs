@@ -49,9 +49,12 @@ impl Partition {
                 format!("directions \"in\" and \"out\" need exactly two groups, but there are {groups}");
             table.report("direction", reason, "name two groups, or write direction = \"both\"");
         }
+        self.timing.check_nodes(self.isolate.as_ref(), table, context);
         let Some(isolated) = &self.isolate else { return };
-        self.timing.check_random_choice(isolated, table, context);
-        if isolated.set().is_some() && isolated.size(&context.cluster) == context.cluster.nodes() {
+        if isolated.set().is_some()
+            && !self.timing.is_staggered()
+            && isolated.size(&context.cluster) == context.cluster.nodes()
+        {
             let help = "isolate fewer nodes, or each on its own: isolate = \"each\"";
             table.report("isolate", "these are all nodes, so there is nothing to isolate them from", help);
         }

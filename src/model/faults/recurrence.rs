@@ -113,6 +113,7 @@ impl FaultConfig {
         match &mut fault {
             FaultConfig::Crash(crash) => crash.schedule.timing = timing,
             FaultConfig::Hang(hang) => hang.schedule.timing = timing,
+            FaultConfig::Leave(leave) => leave.schedule.timing = timing,
             FaultConfig::Pause(pause) => pause.schedule.timing = timing,
             FaultConfig::Slow(slow) => slow.schedule.timing = timing,
             FaultConfig::ClockDrift(drift) => drift.schedule.timing = timing,

@@ -20,7 +20,7 @@ crate::table! {
 
 impl FaultSchedule {
     fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
-        self.timing.check_random_choice(&self.nodes, table, context);
+        self.timing.check_nodes(Some(&self.nodes), table, context);
     }
 
     /// All events of a fault that has this effect on each affected node.

@@ -27,6 +27,11 @@ crate::table! {
         mtbf: Option<Span> = optional().above(0).such_as("2h"),
         /// How long the fault lasts.
         r#for: Option<FaultDuration> = optional().above(0).or("end of the run").misnamed("duration"),
+        /// The fault goes through its nodes one by one, and starts this much later at each.
+        stagger: Option<Span> = optional().above(0).or("all at once"),
+        /// How much later it starts at the last node than at the first.
+        #[serde(skip)]
+        spread: Span => Span::ZERO,
     }
     one_of [at] or [every] or [at every] or [mtbf];
     check FaultTiming::check;
@@ -72,16 +77,27 @@ pub(crate) struct FaultOccurrence {
 
 impl FaultTiming {
     /// From the start of a run to its end.
-    pub(super) const ALWAYS: FaultTiming =
-        FaultTiming { at: Some(StartTime::At(Span::ZERO)), every: None, mtbf: None, r#for: None };
+    pub(super) const ALWAYS: FaultTiming = FaultTiming {
+        at: Some(StartTime::At(Span::ZERO)),
+        every: None,
+        mtbf: None,
+        r#for: None,
+        stagger: None,
+        spread: Span::ZERO,
+    };
 
     /// Starts at a random time within `first`, and again within each such range after `every`.
     pub(super) fn repeated(first: MinMax<Span>, every: Span, length: Span) -> FaultTiming {
         let (at, r#for) = (StartTime::Between { between: first }, FaultDuration::Fixed(length));
-        FaultTiming { at: Some(at), every: Some(every), mtbf: None, r#for: Some(r#for) }
+        FaultTiming { at: Some(at), every: Some(every), r#for: Some(r#for), ..FaultTiming::ALWAYS }
     }
 
-    fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
+    /// Starts once at each node, and has no end.
+    pub(super) fn once(at: Span, stagger: Option<Span>) -> FaultTiming {
+        FaultTiming { at: Some(StartTime::At(at)), stagger, ..FaultTiming::ALWAYS }
+    }
+
+    pub(super) fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
         let (key, latest) = match (self.at, self.every) {
             (Some(at), _) => ("at", at.latest()),
             (None, Some(every)) => ("every", every),
@@ -93,13 +109,34 @@ impl FaultTiming {
         }
     }
 
-    /// Reports an error if random nodes are chosen so often that it would take too long.
-    pub(super) fn check_random_choice(
-        &self,
-        target: &Target,
+    /// Reports an error unless the timing suits these nodes. Without any, the fault affects groups or links.
+    pub(super) fn check_nodes(
+        &mut self,
+        nodes: Option<&Target>,
         table: &TableReader<'_>,
         context: &FaultReadContext<'_>,
     ) {
+        nodes.inspect(|nodes| self.check_random_choice(nodes, table, context));
+        let Some(stagger) = self.stagger else { return };
+        match nodes.filter(|nodes| !nodes.is_all_at_once() && !nodes.is_leader()) {
+            _ if self.mtbf.is_some() => {
+                let reason = "with `mtbf`, each node has random times of its own";
+                table.report("stagger", reason, "replace mtbf by `at` or `every`, or delete stagger");
+            }
+            Some(nodes) => self.spread = stagger.times(u64::from(nodes.size(&context.cluster) - 1)),
+            None => {
+                let reason = "`stagger` needs nodes that the fault can affect one by one";
+                table.report(
+                    "stagger",
+                    reason,
+                    "name nodes such as \"all\" or \"n0..n4\", or delete stagger",
+                );
+            }
+        }
+    }
+
+    /// Reports an error if random nodes are chosen so often that it would take too long.
+    fn check_random_choice(&self, target: &Target, table: &TableReader<'_>, context: &FaultReadContext<'_>) {
         /// Drawing more random numbers would take longer than most runs.
         const MAX_RANDOM_NUMBERS: f64 = 1e10;
         let (Selection::Random(_), Some(every)) = (target.selection(), self.every) else { return };
@@ -121,7 +158,7 @@ impl FaultTiming {
             };
             return of_nodes.enumerate().map(numbered).collect();
         }
-        let together = target.set().is_some();
+        let together = target.set().is_some() || self.is_staggered();
         self.occurrences_at(together, |occurrence| target.affected_by(occurrence, context), context)
     }
 
@@ -132,7 +169,7 @@ impl FaultTiming {
         target: &Target,
         context: &FaultContext,
     ) -> (Vec<Range<u32>>, Vec<FaultOccurrence>) {
-        match target.set() {
+        match target.set().filter(|_| !self.is_staggered()) {
             Some(set) => (set.to_vec(), self.network_occurrences(context)),
             None => (Vec::new(), self.occurrences(target, context)),
         }
@@ -165,7 +202,8 @@ impl FaultTiming {
             if Time::ZERO + first.earliest() + offset > context.end || offset == Span::LONGEST {
                 break;
             }
-            for target in affected(occurrence) {
+            for (position, target) in (0..).zip(affected(occurrence)) {
+                let offset = offset + self.stagger.unwrap_or_default().times(position);
                 let entity = if together { context.shared_entity() } else { context.entity(target) };
                 let start = Time::ZERO + context.start_time(first, entity, occurrence) + offset;
                 if start <= context.end {
@@ -237,7 +275,7 @@ impl FaultTiming {
         }
         let first = self.at.unwrap_or(StartTime::At(self.every.unwrap_or(Span::ZERO)));
         StartTimes::Scheduled {
-            first: MinMax { min: first.earliest(), max: first.latest() },
+            first: MinMax { min: first.earliest(), max: first.latest() + self.spread },
             every: self.every,
         }
     }
@@ -249,7 +287,7 @@ impl FaultTiming {
 
     /// The time after which it recurs regularly.
     pub(crate) fn latest_start(&self) -> Span {
-        self.at.map_or(Span::ZERO, StartTime::latest)
+        self.at.map_or(Span::ZERO, StartTime::latest) + self.spread
     }
 
     /// The same phase, without the whole periods before the first start.
@@ -262,7 +300,7 @@ impl FaultTiming {
 
     /// One start for each target, not later than [`FaultTiming::latest_start`].
     pub(super) fn only_first_start(&self) -> FaultTiming {
-        FaultTiming { at: self.at, ..FaultTiming::ALWAYS }
+        FaultTiming { at: self.at, stagger: self.stagger, spread: self.spread, ..FaultTiming::ALWAYS }
     }
 
     /// The distribution of the duration; `None` if it lasts until the end of the run.
@@ -279,6 +317,11 @@ impl FaultTiming {
         };
         latest > measured.start
             || self.min_duration().is_some_and(|duration| earliest + duration < measured.end)
+    }
+
+    /// Whether it goes through its nodes one by one.
+    pub(crate) fn is_staggered(&self) -> bool {
+        self.stagger.is_some()
     }
 
     /// Whether it starts at random times only.

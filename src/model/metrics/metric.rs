@@ -141,6 +141,14 @@ metrics! {
     RepeatedRestarts "repeated_restarts" => with_restarts(RareCount(|run| run.restarts().repeated)),
     RestartDowntime "restart_downtime_s" =>
         with_restarts(Sum(|run| run.restarts().downtime_nanos as f64 / NANOS_PER_S)),
+    Leaves "leaves" => with_leaves(Total(|run| run.leaves_and_joins().leaves)),
+    UnnoticedLeaves "unnoticed_leaves" =>
+        with_leaves(Total(|run| run.leaves_and_joins().leaves - run.leaves_and_joins().known.count)),
+    LeaveMean "leave_s_mean" => with_leaves(Ratio(|run| run.leaves_and_joins().known.seconds_and_count())),
+    LeaveAllMean "leave_all_s_mean" =>
+        with_leaves(Ratio(|run| run.leaves_and_joins().known_to_all.seconds_and_count())),
+    Joins "joins" => with_leaves(Total(|run| run.leaves_and_joins().joins.count)),
+    JoinMean "join_s_mean" => with_leaves(Ratio(|run| run.leaves_and_joins().joins.seconds_and_count())),
     Failovers "failovers" => with_clients(Total(|run| run.clients().failovers)),
     UnfinishedFailovers "unfinished_failovers" => with_clients(Total(|run| run.clients().unfinished_failovers)),
     FailoverMean "failover_s_mean" =>
@@ -158,6 +166,8 @@ metrics! {
         with_clients(Sum(|run| run.clients().failed[FailureCause::FalsePositive as usize])),
     FailedRequestsOverload "failed_requests_overload" =>
         with_clients(Sum(|run| run.clients().failed[FailureCause::Overload as usize])),
+    FailedRequestsDeployment "failed_requests_deployment" =>
+        with_clients(Sum(|run| run.clients().failed[FailureCause::Deployment as usize])),
     FailedRequestsPerMonth "failed_requests_per_month" =>
         in_long_term(Share(|run| (run.clients().failed_total(), run.months()))),
     FailedRequestsPerMonthCrash "failed_requests_per_month_crash" =>
@@ -168,6 +178,8 @@ metrics! {
         in_long_term(Share(|run| (run.clients().failed[FailureCause::FalsePositive as usize], run.months()))),
     FailedRequestsPerMonthOverload "failed_requests_per_month_overload" =>
         in_long_term(Share(|run| (run.clients().failed[FailureCause::Overload as usize], run.months()))),
+    FailedRequestsPerMonthDeployment "failed_requests_per_month_deployment" =>
+        in_long_term(Share(|run| (run.clients().failed[FailureCause::Deployment as usize], run.months()))),
     RetriedRequests "retried_requests" => with_clients(Sum(|run| run.clients().retried)),
     ConflictingWrites "conflicting_writes" => with_clients(Sum(|run| run.clients().conflicting_writes)),
     RejectedWrites "rejected_writes" => with_clients(Sum(|run| run.clients().rejected_writes)),
@@ -283,6 +295,11 @@ fn with_leader(formula: MetricFormula) -> Definition {
 /// A metric for scenarios whose actions restart nodes.
 fn with_restarts(formula: MetricFormula) -> Definition {
     always(formula).only_if(|run| run.outcome.restarts.is_some())
+}
+
+/// A metric for scenarios in which nodes leave or join as planned.
+fn with_leaves(formula: MetricFormula) -> Definition {
+    always(formula).only_if(|run| run.outcome.leaves_and_joins.is_some())
 }
 
 /// A metric for scenarios with clients.

@@ -7,7 +7,9 @@ use crate::base::units::time::Span;
 use crate::engine::network::receive_queue::WaitTimes;
 use crate::engine::outcome::digest::Digest;
 use crate::engine::outcome::message_counts::MessageCounts;
-use crate::engine::outcome::run_outcome::{Cause, CrashOutcome, Leadership, Outcome, Restarts};
+use crate::engine::outcome::run_outcome::{
+    Cause, CrashOutcome, Leadership, LeavesAndJoins, Outcome, Restarts,
+};
 use crate::engine::simulation::EngineOutput;
 use crate::model::clients::ClientOutcome;
 
@@ -166,6 +168,11 @@ impl RunRecord {
     /// Results about restarts.
     pub fn restarts(&self) -> Restarts {
         self.outcome.restarts.unwrap_or_default()
+    }
+
+    /// Results about planned leaves and joins.
+    pub fn leaves_and_joins(&self) -> LeavesAndJoins {
+        self.outcome.leaves_and_joins.unwrap_or_default()
     }
 
     /// What clients experienced.

@@ -175,7 +175,7 @@ impl Scenario {
     /// The words with which results name the conditions: `on a quiet network`.
     pub(crate) fn conditions_text(&self) -> String {
         let has_faults =
-            self.own_faults().iter().any(|fault| !fault.is_failure() && !self.has_no_effect(fault));
+            self.own_faults().iter().any(|fault| !fault.stops_nodes() && !self.has_no_effect(fault));
         let own = match (self.has_own_network(), has_faults) {
             (true, true) => "network and faults",
             (true, false) => "network",

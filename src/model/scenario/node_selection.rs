@@ -14,8 +14,15 @@ impl Scenario {
         let regions = Some(&self.members.regions[..]);
         let (cluster, has_leader, duration) =
             (self.cluster(), self.topology_properties().elects_leader, self.duration);
-        let context =
-            FaultReadContext { cluster, regions, has_leader, has_one_host: false, duration, loader: &loader };
+        let context = FaultReadContext {
+            cluster,
+            regions,
+            has_leader,
+            allows_leaves: false,
+            has_one_host: false,
+            duration,
+            loader: &loader,
+        };
         let argument = format!("{option} {selectors}");
         let mut ranges = Vec::new();
         for selector in selectors.split(',') {

@@ -65,7 +65,7 @@ impl Scenario {
             if detector.learns() { detector.time_to_learn(Span::from_seconds(gap)).seconds() } else { 0.0 };
         let warmup = learning.max(WARMUP_HEARTBEATS * gap);
         let restart = self.restart_policy().map_or(0.0, |restart| (restart.after + restart.takes).seconds());
-        let restart = (restart <= LONGEST_RESTART).then_some(restart);
+        let restart = (restart <= LONGEST_RESTART).then_some(restart + self.time_to_start().seconds());
         TimeScale {
             gap,
             cycle: gap.max(check),

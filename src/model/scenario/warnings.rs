@@ -74,7 +74,21 @@ impl Scenario {
             .filter(|_| self.parameters.is_empty() && !matches!(self.topology, TopologyConfig::Leader(_)));
         let waits_for_connection =
             matches!(&self.topology, TopologyConfig::Pull(pull) if pull.connect_within.is_some());
+        let starts_nodes =
+            self.restart_policy().is_some() || self.faults.iter().any(FaultConfig::starts_nodes);
+        let is_cut_short = |fault: &FaultConfig| {
+            let timing = fault.failure_timing().or(fault.disturbance_timing());
+            timing.is_some_and(|timing| timing.is_staggered() && timing.latest_start() > self.duration)
+        };
         let cases = [
+            (
+                self.time_to_start() > Span::ZERO && !starts_nodes,
+                "the time to start and the initial delay have no effect, because no node starts: add a join, or `for` to a crash or a leave",
+            ),
+            (
+                self.faults.iter().any(is_cut_short),
+                "the run ends before a fault has gone through all its nodes: write a shorter `stagger`, or a longer duration",
+            ),
             (
                 waits_for_connection && !self.has_handshakes(),
                 "`connect_within` replaces `probe_timeout`, because no probe waits for a reply on a connection of its own",

@@ -52,6 +52,8 @@ crate::table! {
         sent_by: Option<Sender> = optional().or("`\"process\"`"),
         /// How often a node checks that any acknowledgement has arrived. Otherwise it closes its connection.
         connection_check: Option<Span> = optional().above(0),
+        #[serde(skip)]
+        has_leaves: bool => context.has_leaves || stall_limit.is_some() || connection_check.is_some(),
     }
     check Centralized::check;
 }
@@ -413,6 +415,7 @@ impl Topology for Centralized {
             reacts_to_verdicts: self.monitors.need_votes() || self.monitors.have_standbys(),
             expiry_is_final: self.expiry_is_final,
             stall_limit: self.stall_limit,
+            leave_takes: Some(Span::ZERO),
             // Otherwise members also receive messages from monitors.
             supports_channels: !self.acknowledge && !self.monitors.have_standbys(),
             ..of_monitors
@@ -421,8 +424,7 @@ impl Topology for Centralized {
 
     fn message_kinds(&self) -> &'static [&'static str] {
         // The last kind is that of a leave.
-        let never_leaves = self.stall_limit.is_none() && self.connection_check.is_none();
-        &MESSAGE_KINDS[..MESSAGE_KINDS.len() - usize::from(never_leaves)]
+        &MESSAGE_KINDS[..MESSAGE_KINDS.len() - usize::from(!self.has_leaves)]
     }
 
     #[inline]

@@ -5,6 +5,9 @@
 //! is a heartbeat (van Renesse, Minsky and Hayden, "A gossip-style failure detection service", 1998). There is no
 //! special node, and packet loss hardly matters. But each message contains the table of all members, or a digest of
 //! it.
+//!
+//! Where nodes leave as planned, heartbeats have even counters. An odd one says that its member has left. So this news
+//! spreads like any heartbeat, and the counters of the next process replace it.
 
 mod counters;
 mod digests;
@@ -22,7 +25,7 @@ use super::{
     TopologyReadContext, TrafficPattern, WaitsFor,
 };
 use crate::base::config::{Keyword, TableReader, default, optional};
-use crate::base::units::time::Time;
+use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId};
 use crate::engine::protocol::{Context, Opinion, PayloadId, Properties, Topology, Watches};
 use crate::engine::rng::RandomPurpose;
@@ -48,6 +51,8 @@ crate::table! {
             => follow.unwrap_or(Follow::default_for(context.members)),
         #[serde(skip)]
         members: u32 => context.members?,
+        #[serde(skip)]
+        has_leaves: bool => context.has_leaves,
     }
     check Gossip::check;
 }
@@ -128,6 +133,9 @@ const MESSAGE_KINDS: &[&str] = &["table", "offer", "request", "digest", "answer"
 /// How many of them occur without digests.
 const KINDS_WITHOUT_DIGESTS: usize = 3;
 
+/// The bit of a counter that says that its member has left.
+const LEFT: u32 = 1;
+
 /// The size of an entry: a member and its counter.
 const BYTES_PER_ENTRY: u64 = 8;
 
@@ -183,22 +191,33 @@ impl Gossip {
         }
     }
 
+    #[inline]
+    fn send_to_partners(&self, partners: &mut Partners, context: &mut impl Context<Self>, message: Message) {
+        let mut random = context.random_at_this_time(RandomPurpose::PeerChoice, context.me());
+        partners.select(self.fanout, self.members, |bound| random.below(bound));
+        for partner in partners.drawn() {
+            context.send(partner, message);
+        }
+    }
+
     /// Takes over all higher counters, and reports their members as alive. The table begins at `offset` in the payload.
     fn merge_table(
+        &self,
         counters: &mut Counters,
         context: &mut impl Context<Self>,
         table: (PayloadId, usize),
         sent: Time,
     ) {
         if counters.members() <= SMALL_CHUNK {
-            Gossip::merge_chunks(counters, context, table, sent, &mut [0; SMALL_CHUNK]);
+            self.merge_chunks(counters, context, table, sent, &mut [0; SMALL_CHUNK]);
         } else {
-            Gossip::merge_chunks(counters, context, table, sent, &mut [0; CHUNK]);
+            self.merge_chunks(counters, context, table, sent, &mut [0; CHUNK]);
         }
     }
 
     /// `marks` has room for one chunk.
     fn merge_chunks(
+        &self,
         counters: &mut Counters,
         context: &mut impl Context<Self>,
         (payload_id, offset): (PayloadId, usize),
@@ -214,8 +233,26 @@ impl Gossip {
             if let Some(mine) = me.and_then(|me| newer.get_mut(me.checked_sub(first)?)) {
                 *mine = 0;
             }
+            if self.has_leaves {
+                report_leaves(counters, context, (first, newer), sent);
+            }
             context.heartbeats_received(first as u32, newer, sent);
             first += length;
+        }
+    }
+}
+
+/// Reports the members whose new counter says that they have left, and removes their marks.
+fn report_leaves(
+    counters: &Counters,
+    context: &mut impl Context<Gossip>,
+    (first, newer): (usize, &mut [u16]),
+    sent: Time,
+) {
+    for (entry, mark) in (first..).zip(newer) {
+        if *mark != 0 && counters.get(entry) & LEFT != 0 {
+            *mark = 0;
+            context.subject_left(context.followed().member_at(entry), sent);
         }
     }
 }
@@ -233,6 +270,7 @@ impl Topology for Gossip {
             polls_subjects: self.exchange == ExchangeMode::Pull,
             authority: self.verdict_by.authority(),
             relays_heartbeats: true,
+            leave_takes: Some(Span::ZERO),
             follows_sample: self.follow == Follow::Sample,
             // At a fixed rate, jitter only shifts the rounds.
             shortest_interval: Some(
@@ -287,7 +325,8 @@ impl Topology for Gossip {
         let mut counters = Counters::new(context.followed().count(members));
         // After a restart, the counter continues from the clock, so that it is higher than before.
         if let Some(entry) = my_entry(context) {
-            counters.set(entry, (context.now().nanos() / self.heartbeat_schedule.interval.nanos()) as u32);
+            let rounds = (context.now().nanos() / self.heartbeat_schedule.interval.nanos()) as u32;
+            counters.set(entry, rounds << u32::from(self.has_leaves));
         }
         MemberState { counters, partners: Partners::new(me) }
     }
@@ -302,14 +341,11 @@ impl Topology for Gossip {
         self.heartbeat_schedule.on_timer(context, me, due_time, RoundTimer);
         let MemberState { counters, partners } = state;
         if let Some(entry) = my_entry(context) {
-            counters.set(entry, counters.get(entry) + 1);
+            let counter = counters.get(entry) | u32::from(self.has_leaves);
+            counters.set(entry, counter + u32::from(!(self.has_leaves && context.is_leaving())));
         }
         let message = self.first_message(context, counters.words());
-        let mut random = context.random_at_this_time(RandomPurpose::PeerChoice, me);
-        partners.select(self.fanout, self.members, |bound| random.below(bound));
-        for partner in partners.drawn() {
-            context.send(partner, message);
-        }
+        self.send_to_partners(partners, context, message);
         if self.seeds > 0 || self.avoid == ExcludedPartners::Dead {
             let mut random = context.random_at_this_time(RandomPurpose::FullExchange, me);
             for other in partners.select_extra(self.seeds(), me, &mut random).into_iter().flatten() {
@@ -332,18 +368,28 @@ impl Topology for Gossip {
             Message::Digest(theirs) => digests::reply_to_digest(counters, context, from, theirs),
             Message::DigestReply(_, payload_id) => {
                 let offset = counters.members();
-                Gossip::merge_table(counters, context, (payload_id, offset), sent);
+                self.merge_table(counters, context, (payload_id, offset), sent);
                 digests::send_wanted_entries(counters, context, from, payload_id);
             }
             Message::Table(payload_id)
             | Message::TableExchange(payload_id)
-            | Message::Delta(_, payload_id) => Gossip::merge_table(counters, context, (payload_id, 0), sent),
+            | Message::Delta(_, payload_id) => self.merge_table(counters, context, (payload_id, 0), sent),
             Message::TableRequest => {}
         }
         if let Message::TableExchange(_) | Message::TableRequest = message {
             let table = Message::Table(context.store_payload(counters.words()));
             context.send(from, table);
         }
+    }
+
+    /// It does not wait for its next round, because it may stop before.
+    fn leave(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        let MemberState { counters, partners } = state;
+        if let Some(entry) = my_entry(context) {
+            counters.set(entry, counters.get(entry) | LEFT);
+        }
+        let table = Message::Table(context.store_payload(counters.words()));
+        self.send_to_partners(partners, context, table);
     }
 
     fn on_verdict(

@@ -46,6 +46,8 @@ crate::table! {
         uplink: Uplink = optional::<Uplink>() => uplink.unwrap_or(Uplink::with_interval(heartbeat_schedule.interval)),
         /// How fast coordinators and global monitors process messages.
         capacity: Option<Capacity> = optional(),
+        #[serde(skip)]
+        has_leaves: bool => context.has_leaves,
         /// When reports are sent.
         #[serde(skip)]
         report_schedule: HeartbeatSchedule => HeartbeatSchedule { interval: uplink.interval, ..heartbeat_schedule },
@@ -86,6 +88,8 @@ pub(crate) enum Message {
     Heartbeat,
     /// From a member to all coordinators of its region, if it does not know which one is active.
     HeartbeatQuery,
+    /// From a member to all coordinators of its region: it leaves.
+    Leave,
     /// From a coordinator to other coordinators and to members: this one is active.
     ActiveCoordinator(NodeId),
     /// From the active coordinator to global monitors and standbys: all dead members of the region.
@@ -119,6 +123,9 @@ pub(crate) enum Timer {
     /// The report of this region may be late.
     ReportTimeout(u32),
 }
+
+/// The names of the kinds of messages. That of a leave comes last.
+const MESSAGE_KINDS: &[&str] = &["heartbeat", "report", "verdict", "vote", "role", "leave"];
 
 /// How much each node in a list adds to the size of a message.
 const BYTES_PER_NODE: u64 = 8;
@@ -185,12 +192,13 @@ impl Topology for Hierarchical {
             relays_opinions: true,
             has_exchanges: self.failover.is_none() && self.capacity.is_none(),
             capacity: self.capacity,
+            leave_takes: Some(Span::ZERO),
             ..self.heartbeat_schedule.properties()
         }
     }
 
     fn message_kinds(&self) -> &'static [&'static str] {
-        &["heartbeat", "report", "verdict", "vote", "role"]
+        &MESSAGE_KINDS[..MESSAGE_KINDS.len() - usize::from(!self.has_leaves)]
     }
 
     fn message_kind(message: &Message) -> usize {
@@ -200,6 +208,7 @@ impl Topology for Hierarchical {
             Message::Verdict(_) => 2,
             Message::Vote(_) | Message::VoteList(_) => 3,
             Message::ActiveCoordinator(_) => 4,
+            Message::Leave => 5,
         }
     }
 
@@ -293,6 +302,7 @@ impl Topology for Hierarchical {
             (Node::Coordinator(coordinator), Message::HeartbeatQuery) => {
                 coordinator.on_heartbeat(self, context, from, sent, true)
             }
+            (Node::Coordinator(_), Message::Leave) => context.subject_left(from, sent),
             (Node::Coordinator(coordinator), Message::ActiveCoordinator(active_node)) => {
                 coordinator.on_active_coordinator(self, context, active_node);
             }
@@ -315,6 +325,12 @@ impl Topology for Hierarchical {
                 global.on_vote_list(self, context, from, sent, list)
             }
             (Node::Member(_) | Node::Coordinator(_) | Node::Global(_), _) => (),
+        }
+    }
+
+    fn leave(&self, _: &mut Node, context: &mut impl Context<Self>) {
+        for coordinator in self.coordinators_of(context.cluster(), context.me()) {
+            context.send(NodeId(coordinator), Message::Leave);
         }
     }
 

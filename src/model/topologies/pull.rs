@@ -41,6 +41,11 @@ crate::table! {
         retry_interval: Option<Span> = optional().above(0).or("`interval`"),
         /// Which part of a node replies. The host also replies for a paused process, and the application may hang.
         answered_by: ProbeDepth = default(ProbeDepth::Process),
+        /// How a node says that it leaves: in its replies, or at once in a message of its own.
+        leave_by: Option<LeaveBy> = optional().or("`\"reply\"` if the process or the application replies"),
+        /// Set if nodes leave as planned.
+        #[serde(skip)]
+        leaves: Option<LeaveBy> => context.has_leaves.then(|| leave_by.unwrap_or(answered_by.usual_leave())),
     }
     check Pull::check;
 }
@@ -57,7 +62,28 @@ pub(crate) enum ProbeDepth {
     Application,
 }
 
+impl ProbeDepth {
+    /// The kernel cannot say in its reply that a node leaves.
+    fn usual_leave(self) -> LeaveBy {
+        match self {
+            ProbeDepth::Host => LeaveBy::Message,
+            ProbeDepth::Process | ProbeDepth::Application => LeaveBy::Reply,
+        }
+    }
+}
+
+/// How a monitor learns of a planned leave.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum LeaveBy {
+    /// From the reply to its next probe, as with `disable-on-404` in HAProxy. The node must stay until then.
+    Reply,
+    /// The node deregisters, as a pod that is deleted.
+    Message,
+}
+
 impl Keyword for ProbeDepth {}
+impl Keyword for LeaveBy {}
 
 /// `None` for nodes that do not probe others.
 pub(crate) type State = Option<Box<Prober>>;
@@ -116,9 +142,16 @@ pub(crate) enum Message {
     ProbeRequest,
     /// The reply to the probe that was sent at this time.
     ProbeReply(Time),
+    /// The same from a node that leaves.
+    LastReply(Time),
+    /// The sender leaves.
+    Leave,
     /// About votes and roles of monitors.
     Monitor(MonitorMessage),
 }
+
+/// The names of the kinds of messages. That of a leave comes last.
+const MESSAGE_KINDS: &[&str] = &["request", "reply", "vote", "role", "role_request", "leave"];
 
 /// What a node sets timers for.
 #[derive(Clone, Copy, Debug)]
@@ -151,6 +184,10 @@ impl Pull {
                 "write schedule = \"fixed-delay\", or remove retry_interval",
             );
         }
+        if self.leave_by == Some(LeaveBy::Reply) && self.answered_by.usual_leave() != LeaveBy::Reply {
+            let help = "write leave_by = \"message\", or answered_by = \"process\"";
+            table.report("leave_by", "the host cannot say in its reply that a node leaves", help);
+        }
     }
 
     /// Whether the time until the next probe depends on how the last one has failed.
@@ -181,6 +218,22 @@ impl Pull {
         context.send(member, Message::ProbeRequest);
         // A reply exactly at the timeout is still in time.
         context.wake_at((now + self.first_timeout()).just_after(), Timer::ProbeTimeout(member, now));
+    }
+
+    /// A reply has arrived. Returns false if its probe has ended already.
+    #[inline]
+    fn complete_probe(
+        &self,
+        prober: &mut Prober,
+        context: &mut impl Context<Self>,
+        member: NodeId,
+        requested_at: Time,
+    ) -> bool {
+        let (was_open, now) = (prober.close(member, requested_at), context.now());
+        if was_open {
+            self.plan_next_probe(prober, context, member, (now, self.heartbeat_schedule.interval));
+        }
+        was_open
     }
 
     /// Ends the probe of `member` that was sent at `requested_at`, unless it has ended already.
@@ -264,6 +317,7 @@ impl Topology for Pull {
         const REQUEST: usize = 0;
         Properties {
             polls_subjects: true,
+            leave_takes: Some(Span::ZERO),
             // With a fixed delay, each further probe would start a second series.
             probes_on_demand: self.heartbeat_schedule.schedule == IntervalMode::FixedRate,
             host_message: (self.answered_by == ProbeDepth::Host).then_some(REQUEST),
@@ -273,17 +327,18 @@ impl Topology for Pull {
     }
 
     fn message_kinds(&self) -> &'static [&'static str] {
-        &["request", "reply", "vote", "role", "role_request"]
+        &MESSAGE_KINDS[..MESSAGE_KINDS.len() - usize::from(self.leaves != Some(LeaveBy::Message))]
     }
 
     #[inline]
     fn message_kind(message: &Message) -> usize {
         match message {
             Message::ProbeRequest => 0,
-            Message::ProbeReply(_) => 1,
+            Message::ProbeReply(_) | Message::LastReply(_) => 1,
             Message::Monitor(MonitorMessage::Vote(_)) => 2,
             Message::Monitor(MonitorMessage::ActiveMonitor(_)) => 3,
             Message::Monitor(MonitorMessage::RoleRequest) => 4,
+            Message::Leave => 5,
         }
     }
 
@@ -350,11 +405,18 @@ impl Topology for Pull {
         message: Message,
     ) {
         match (message, state) {
+            (Message::ProbeRequest, _) if self.leaves == Some(LeaveBy::Reply) && context.is_leaving() => {
+                context.send(from, Message::LastReply(sent))
+            }
             (Message::ProbeRequest, _) => context.send(from, Message::ProbeReply(sent)),
+            (Message::LastReply(requested_at), Some(prober)) => {
+                if self.complete_probe(prober, context, from, requested_at) {
+                    context.subject_left(from, sent);
+                }
+            }
+            (Message::Leave, _) => context.subject_left(from, sent),
             (Message::ProbeReply(requested_at), Some(prober)) => {
-                if prober.close(from, requested_at) {
-                    let now = context.now();
-                    self.plan_next_probe(prober, context, from, (now, self.heartbeat_schedule.interval));
+                if self.complete_probe(prober, context, from, requested_at) {
                     context.reply_received(from, requested_at, sent);
                 } else if requested_at >= prober.started_at {
                     context.late_reply_received(from, requested_at, sent);
@@ -368,6 +430,12 @@ impl Topology for Pull {
                 }
             }
             _ => (),
+        }
+    }
+
+    fn leave(&self, _: &mut State, context: &mut impl Context<Self>) {
+        if self.leaves == Some(LeaveBy::Message) {
+            context.cluster().all_monitors().for_each(|monitor| context.send(monitor, Message::Leave));
         }
     }
 

@@ -36,13 +36,13 @@ use crate::base::config::{Keyword, TableReader, default, optional};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::cluster::{Cluster, NodeId};
-use crate::engine::protocol::{Context, PayloadId, Properties, Topology, Watches};
+use crate::engine::protocol::{Context, PayloadId, Properties, SuspicionReason, Topology, Watches};
 use broadcasts::BroadcastQueue;
 use messages::{MemberStatus, MessageKind};
 pub(crate) use messages::{Message, Timer, Update};
 use records::Records;
 use shuffle::Shuffle;
-use state::{MemberState, Probe};
+use state::{Belief, MemberRecord, MemberState, Probe};
 
 // The keys have the names and defaults of memberlist where it has them.
 crate::table! {
@@ -157,6 +157,7 @@ impl Topology for Swim {
             authority: self.verdict_by.authority(),
             relays_heartbeats: true,
             relays_opinions: true,
+            leave_takes: Some(self.time_to_broadcast()),
             ..self.heartbeat_schedule.properties()
         }
     }
@@ -234,6 +235,22 @@ impl Topology for Swim {
             self.push_pull(&mut state, context);
         }
         state
+    }
+
+    /// memberlist spreads a leave as a death that the member reports itself.
+    fn leave(&self, state: &mut MemberState, context: &mut impl Context<Self>) {
+        let (me, incarnation) = (context.me(), state.incarnation);
+        self.broadcast(
+            state,
+            context,
+            Update { member: me, reported_by: me, status: MemberStatus::Dead, incarnation },
+        );
+    }
+
+    fn begin_without(&self, state: &mut MemberState, context: &mut impl Context<Self>, member: NodeId) {
+        state.members -= 1;
+        state.records.insert(member, MemberRecord { incarnation: 0, belief: Belief::Forgotten });
+        context.consider_dead(member, SuspicionReason::ReportedByOther);
     }
 
     fn on_timer(&self, state: &mut MemberState, context: &mut impl Context<Self>, timer: Timer) {
@@ -348,4 +365,4 @@ impl Swim {
 }
 
 /// Memory of a member for its first record and its first broadcast: a small map, and two short vectors.
-const BYTES_PER_BROADCAST: f64 = (6 * size_of::<state::MemberRecord>() + 10 * size_of::<Update>()) as f64;
+const BYTES_PER_BROADCAST: f64 = (6 * size_of::<MemberRecord>() + 10 * size_of::<Update>()) as f64;

@@ -118,7 +118,7 @@ export interface Description {
   parameters: Parameter[];
 }
 
-export type Condition = "crashed" | "paused" | "partitioned" | "degraded" | "leader";
+export type Condition = "crashed" | "away" | "paused" | "partitioned" | "degraded" | "leader";
 
 export interface Period {
   from: number;

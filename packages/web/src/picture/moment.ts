@@ -17,7 +17,7 @@ export function conditionsAt(node: Node, time: number): Condition[] {
 
 /** The worst fault of a node, if it has one. */
 export function faultAt(node: Node, time: number): State | undefined {
-  const order: Condition[] = ["crashed", "paused", "partitioned", "degraded"];
+  const order: Condition[] = ["crashed", "away", "paused", "partitioned", "degraded"];
   return order.flatMap((fault) =>
     node.states.filter((state) => state.condition === fault && appliesAt(state, time)),
   )[0];

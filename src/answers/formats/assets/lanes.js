@@ -2,6 +2,7 @@
 
 const CONDITIONS = {
   crashed: {name: "crashed", fill: () => "var(--crashed)"},
+  away: {name: "away as planned", fill: () => pattern("away", "var(--colour-6)", 4)},
   paused: {name: "paused", fill: () => pattern("paused", "var(--colour-3)", 5)},
   partitioned: {name: "partitioned", fill: () => pattern("partitioned", "var(--colour-0)", 1)},
   degraded: {name: "degraded", fill: () => pattern("degraded", "var(--colour-5)", 2)},

@@ -69,6 +69,8 @@ fn affects_other_nodes(effect: &FaultEffect) -> bool {
         FaultEffect::Degradation(degradation) => degradation.links != DegradedLinks::ToAndFrom(Vec::new()),
         FaultEffect::Crash { .. }
         | FaultEffect::Hang
+        | FaultEffect::Leave { .. }
+        | FaultEffect::NotJoined
         | FaultEffect::Pause(_)
         | FaultEffect::SlowProcessing(_)
         | FaultEffect::ClockDrift { .. } => false,

@@ -13,6 +13,7 @@ const N1: NodeId = NodeId(1);
 fn config() -> Centralized {
     let (heartbeat_schedule, monitors) = (HeartbeatSchedule::aligned(Span::from_secs(5)), Monitors::one());
     Centralized {
+        has_leaves: false,
         heartbeat_schedule,
         monitors,
         acknowledge: false,
@@ -98,7 +99,7 @@ fn an_announced_heartbeat_is_sent_when_the_monitor_expects_it() {
     .expect("it is TOML");
     let diagnostics = Diagnostics::default();
     let topology = read_table(document.root(), "topology", &diagnostics, |table| {
-        TopologyConfig::read_for(table, Some(2), &[])
+        TopologyConfig::read_for(table, Some(2), &[], false)
     });
     let Some(TopologyConfig::Centralized(config)) = topology else { panic!("it is valid") };
     let monitor = CLUSTER.monitor(0);

@@ -9,6 +9,7 @@ const ME: NodeId = NodeId(1);
 
 fn config(exchange: ExchangeMode) -> Gossip {
     Gossip {
+        has_leaves: false,
         verdict_by: VerdictBy::First,
         heartbeat_schedule: HeartbeatSchedule::aligned(Span::SECOND),
         fanout: 2,

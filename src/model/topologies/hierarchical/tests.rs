@@ -16,8 +16,13 @@ fn config(keys: &str) -> Hierarchical {
     let config = read_table(document.root(), "topology", &diagnostics, |table| {
         let heartbeat_schedule = HeartbeatSchedule::read(table, &()).expect("it is valid");
         let members = Some(MEMBERS);
-        let context =
-            TopologyReadContext { heartbeat_schedule, has_interval: true, members, regions: &regions };
+        let context = TopologyReadContext {
+            heartbeat_schedule,
+            has_interval: true,
+            members,
+            regions: &regions,
+            has_leaves: false,
+        };
         Hierarchical::read(table, &context)
     });
     let errors: Vec<String> =

@@ -8,6 +8,8 @@ const N1: NodeId = NodeId(1);
 fn config() -> Pull {
     let (heartbeat_schedule, monitors) = (HeartbeatSchedule::aligned(Span::from_secs(5)), Monitors::one());
     Pull {
+        leave_by: None,
+        leaves: None,
         heartbeat_schedule,
         monitors,
         probe_timeout: Span::from_secs(1),

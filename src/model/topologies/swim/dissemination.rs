@@ -30,6 +30,17 @@ impl Swim {
         }
     }
 
+    /// The longest time in which a member sends an update as often as it should. Without gossip, only its pings are sure.
+    pub(super) fn time_to_broadcast(&self) -> Span {
+        let transmissions = retransmit_limit(self.retransmit_mult, self.members);
+        let time = match self.gossip_interval {
+            Span::ZERO => self.heartbeat_schedule.interval.times(transmissions.into()),
+            interval => interval.times(transmissions.div_ceil(self.gossip_fanout).into()),
+        };
+        // The last message leaves before the process stops.
+        time + Span::NANOSECOND
+    }
+
     /// Sends a message with piggybacked updates, if there are any.
     #[inline]
     pub(super) fn send(

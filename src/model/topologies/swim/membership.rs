@@ -191,8 +191,8 @@ impl Swim {
 
     /// Refutes my own suspicion or death with an incarnation that is higher than the suspected one.
     fn refute(&self, state: &mut MemberState, context: &mut impl Context<Self>, suspected: u64) {
-        if suspected < state.incarnation {
-            return; // Refuted already.
+        if suspected < state.incarnation || context.is_leaving() {
+            return; // Refuted already, or true.
         }
         let (me, incarnation) = (context.me(), suspected + 1);
         state.incarnation = incarnation;

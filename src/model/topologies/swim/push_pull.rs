@@ -84,7 +84,8 @@ impl Swim {
         mut message: Message,
     ) {
         let (me, incarnation) = (context.me(), state.incarnation);
-        let myself = Update { member: me, reported_by: me, status: MemberStatus::Alive, incarnation };
+        let status = if context.is_leaving() { MemberStatus::Dead } else { MemberStatus::Alive };
+        let myself = Update { member: me, reported_by: me, status, incarnation };
         let others = state.records.iter().map(|(member, record)| Update {
             member,
             reported_by: me,
@@ -92,7 +93,7 @@ impl Swim {
             incarnation: record.incarnation,
         });
         message.has_joined = state.has_joined;
-        if state.records.is_empty() && incarnation == 0 {
+        if state.records.is_empty() && incarnation == 0 && status == MemberStatus::Alive {
             return context.send(to, message);
         }
         let all: Vec<Update> = std::iter::once(myself).chain(others).collect();

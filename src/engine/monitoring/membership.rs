@@ -1,0 +1,118 @@
+//! What observers do about subjects that leave and start.
+//!
+//! A subject that has left counts as dead. A state of its own would need its own votes, reports and gossip in every topology.
+//! So it returns like any dead subject, by its heartbeats. These only count if they are from its next process, and were
+//! sent after the initial delay. Real observers tell processes apart by a number in the heartbeat.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{FailureDetector, IndexPair};
+use crate::base::units::time::{Span, Time};
+use crate::engine::node_order::{NodeIndex, NodeOrder};
+use crate::engine::protocol::{Detector, Opinion};
+
+/// The subjects that have left, or have started again.
+#[derive(Default)]
+pub(super) struct Returns(BTreeMap<NodeIndex, Return>);
+
+struct Return {
+    /// Heartbeats that were sent earlier do not count.
+    first_check: Time,
+    /// The observers that consider the subject dead, and whose timeout for its start runs.
+    timed_by: BTreeSet<NodeIndex>,
+}
+
+impl Returns {
+    fn expect(&mut self, subject: NodeIndex, first_check: Time) {
+        self.0.insert(subject, Return { first_check, timed_by: BTreeSet::new() });
+    }
+
+    pub(super) fn is_timed(&self, pair: IndexPair) -> bool {
+        self.0.get(&pair.subject).is_some_and(|awaited| awaited.timed_by.contains(&pair.observer))
+    }
+
+    /// Returns whether the timeout for a start was running.
+    pub(super) fn stop_timeout(&mut self, pair: IndexPair) -> bool {
+        self.0.get_mut(&pair.subject).is_some_and(|awaited| awaited.timed_by.remove(&pair.observer))
+    }
+}
+
+impl<D: Detector> FailureDetector<D> {
+    pub(crate) fn has_initial_delay(&self) -> bool {
+        self.policy.verdict.initial_delay > Span::ZERO
+    }
+
+    /// Whether a subject is away as planned at this time, or within the initial delay.
+    pub(crate) fn is_awaited(&self, subject: NodeIndex, time: Time) -> bool {
+        self.returns.0.get(&subject).is_some_and(|awaited| time < awaited.first_check)
+    }
+
+    /// A subject begins to leave.
+    pub(crate) fn await_return(&mut self, subject: NodeIndex) {
+        self.returns.expect(subject, Time::NEVER);
+    }
+
+    /// An observer learns of a planned leave. It needs no confirmation, and no limit delays it.
+    pub(crate) fn subject_left(&mut self, node_order: &NodeOrder, pair: IndexPair, now: Time) {
+        let slot = self.slot(node_order, pair);
+        if slot.is_none() && !self.take_from_table(node_order, pair) {
+            return;
+        }
+        let subject = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
+        if !subject.is_watched || subject.opinion == Opinion::Dead {
+            return;
+        }
+        subject.next_check = Time::NEVER;
+        if let Some(queues) = &mut self.verdict_queues {
+            if subject.opinion == Opinion::Suspected {
+                queues.trusted(pair.observer, node_order.node_at(pair.subject));
+            }
+            queues.suspected(pair.observer);
+        }
+        self.declare(node_order, pair, slot, now);
+    }
+
+    /// A new process of a subject runs. Returns when the initial delay is over.
+    pub(crate) fn subject_started(&mut self, subject: NodeIndex, now: Time) -> Time {
+        let first_check = now + self.policy.verdict.initial_delay;
+        if self.has_initial_delay() || self.returns.0.contains_key(&subject) {
+            self.returns.expect(subject, first_check);
+        }
+        first_check
+    }
+
+    /// The initial delay is over. Observers that consider the subject dead give it one timeout to answer. Returns their
+    /// checks.
+    pub(crate) fn restart_timeouts(
+        &mut self,
+        node_order: &NodeOrder,
+        subject: NodeIndex,
+        now: Time,
+    ) -> Vec<(IndexPair, Time)> {
+        if self.is_awaited(subject, now) {
+            return Vec::new(); // It has left or started again in the meantime.
+        }
+        let (mut timed_by, mut checks) = (BTreeSet::new(), Vec::new());
+        for observer in (0..self.cluster.nodes()).map(NodeIndex) {
+            let pair = IndexPair { observer, subject };
+            let slot = self.slot(node_order, pair);
+            if slot.is_none() && !self.tables.is_untrusted(pair)
+                || self.scorer.is_down(node_order.node_at(observer))
+            {
+                continue;
+            }
+            let watched = Self::subject_mut(&mut self.subjects, &mut self.tables, pair, slot);
+            if watched.is_watched && watched.opinion == Opinion::Dead {
+                watched.history = self.policy.detector.start(now);
+                if let Some((channels, slot)) = self.channels.as_mut().zip(slot) {
+                    channels.start(&self.policy.detector, slot, now);
+                }
+                timed_by.insert(observer);
+                checks.extend(self.schedule_check(pair, slot, now).map(|time| (pair, time)));
+            }
+        }
+        let first_check = self.returns.0.get(&subject).map_or(Time::ZERO, |awaited| awaited.first_check);
+        self.returns.0.insert(subject, Return { first_check, timed_by });
+        checks
+    }
+}

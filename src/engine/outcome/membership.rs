@@ -1,0 +1,63 @@
+//! Planned leaves and joins, and how soon the cluster knows of them.
+//!
+//! From its leave until its application works again, a node counts as failed. So an observer that considers it dead is
+//! right. But the results of crashes leave it out.
+
+use super::Scorer;
+use super::crashes::FailureKind;
+use super::history::Status;
+use super::run_outcome::{CrashRecord, LeavesAndJoins};
+use crate::base::units::time::Time;
+use crate::engine::protocol::cluster::NodeId;
+
+impl Scorer {
+    pub(crate) fn count_leaves_and_joins(&mut self) {
+        self.outcome.leaves_and_joins = Some(LeavesAndJoins::default());
+    }
+
+    /// A node leaves, or the run begins without it.
+    pub(crate) fn absence_started(&mut self, node: NodeId, has_left: bool, now: Time) {
+        self.absent.insert(node);
+        self.joining.remove(&node);
+        self.open_failure(node, if has_left { FailureKind::Leave } else { FailureKind::NotCounted }, now);
+    }
+
+    pub(crate) fn absence_ended(&mut self, node: NodeId, now: Time) {
+        self.absent.remove(&node);
+        if self.is_marked_down(node) && now >= self.count_from {
+            self.joining.insert(node, now);
+        }
+    }
+
+    /// The process of a node is about to run. Its heartbeats withdraw no detection, although it does not work yet.
+    pub(crate) fn startup_began(&mut self, node: NodeId, now: Time) {
+        self.starting.insert(node);
+        self.keep_detection(node, now);
+    }
+
+    pub(crate) fn startup_ended(&mut self, node: NodeId, now: Time) {
+        self.starting.remove(&node);
+        self.record(node, Status::Starting, false, now);
+    }
+
+    /// An observer has waited in vain for a node that has started. That is no new verdict, but actions follow it.
+    pub(crate) fn start_timed_out(&mut self, node: NodeId) {
+        if self.is_marked_down(node) {
+            self.add_verdict(node);
+        }
+    }
+
+    pub(super) fn count_leave(&mut self, leave: &CrashRecord) {
+        let counts = self.outcome.leaves_and_joins.get_or_insert_default();
+        counts.leaves += 1;
+        counts.known.extend(leave.detection(leave.declared));
+        counts.known_to_all.extend(leave.detection(leave.all_detected));
+    }
+
+    /// A node is marked up.
+    pub(super) fn count_if_joined(&mut self, node: NodeId, now: Time) {
+        if let Some(since) = self.joining.remove(&node) {
+            self.outcome.leaves_and_joins.get_or_insert_default().joins.extend([now - since]);
+        }
+    }
+}

@@ -1,0 +1,177 @@
+//! Planned leaves, joins, and the time that a node needs to start.
+//!
+//! A leave ends with a crash, and a start begins with a hang. So the rest of the engine needs no further states of a node.
+//! Only the scorer knows that these two are planned, and does not count them.
+
+use super::state::SimulationState;
+use super::{EventLoop, ScheduledEvent};
+use crate::base::units::time::{Span, Time};
+use crate::engine::monitoring::DetectorId;
+use crate::engine::node_order::NodeIndex;
+use crate::engine::outcome::history::Status;
+use crate::engine::protocol::cluster::NodeId;
+use crate::engine::protocol::{Detector, FaultEffect, FaultTarget, Topology};
+
+/// The process has ended, and its host refuses connections.
+const STOPPED: &FaultEffect = &FaultEffect::Crash { refuses_connections: true };
+const STARTING: &FaultEffect = &FaultEffect::Hang;
+
+/// A node is away as planned, or about to go.
+pub(super) struct Absence {
+    /// How many faults keep it away.
+    faults: u32,
+    /// When its process ends.
+    stops_at: Time,
+    /// False if it has never been a member.
+    pub(super) has_left: bool,
+}
+
+/// A step of a leave or of a start.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum MembershipStep {
+    Announce,
+    Stop,
+    /// The application has started.
+    Ready,
+    /// The initial delay of this detector is over.
+    FirstCheck(DetectorId),
+}
+
+/// Planned faults have far lower numbers, and those of stalls and actions far higher ones.
+pub(super) fn fault_id_of_stop(node: NodeId) -> u64 {
+    u64::MAX / 4 + u64::from(node.0)
+}
+
+pub(super) fn fault_id_of_start(node: NodeId) -> u64 {
+    u64::MAX / 3 + u64::from(node.0)
+}
+
+impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
+    /// Counts a fault that keeps a node away. Returns whether it is the first.
+    pub(super) fn add_absence(&mut self, node: NodeId, effect: &FaultEffect) -> bool {
+        let (has_left, stays) = match effect {
+            FaultEffect::Leave { drain } => {
+                (true, *drain.max(&self.properties.leave_takes.unwrap_or_default()))
+            }
+            _ => (false, Span::ZERO),
+        };
+        let first = Absence { faults: 0, stops_at: self.now + stays, has_left };
+        let absence = self.faults.absences.entry(node).or_insert(first);
+        absence.faults += 1;
+        absence.faults == 1
+    }
+
+    /// Such a fault ends. Returns whether it was the last.
+    pub(super) fn remove_absence(&mut self, node: NodeId) -> bool {
+        let absence = self.faults.absences.get_mut(&node).expect("the fault has begun");
+        absence.faults -= 1;
+        absence.faults == 0
+    }
+}
+
+impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
+    pub(super) fn absence_started(&mut self, node: NodeId, node_index: NodeIndex) {
+        let state = &mut self.state;
+        let Absence { stops_at, has_left, .. } = state.faults.absences[&node];
+        for detector in &mut state.detectors {
+            detector.scorer.absence_started(node, has_left, state.now);
+            detector.await_return(node_index);
+        }
+        if has_left {
+            self.announce_leave(node, node_index);
+        } else {
+            self.begin_without(node);
+        }
+        if stops_at == self.state.now {
+            self.stop(node);
+        } else {
+            self.state.schedule(stops_at, ScheduledEvent::Membership(node, MembershipStep::Stop));
+        }
+    }
+
+    /// The node joins.
+    pub(super) fn absence_ended(&mut self, node: NodeId) {
+        // The absence can be shorter than the drain.
+        self.stop(node);
+        let state = &mut self.state;
+        state.faults.absences.remove(&node);
+        state.detectors.iter_mut().for_each(|detector| detector.scorer.absence_ended(node, state.now));
+        self.end_fault(fault_id_of_stop(node));
+    }
+
+    /// A new process of a member runs.
+    pub(super) fn member_started(&mut self, node: NodeId, node_index: NodeIndex) {
+        let (startup, state) = (self.state.setup.startup, &mut self.state);
+        for number in 0..state.detectors.len() {
+            let detector = &mut state.detectors[number];
+            let step = MembershipStep::FirstCheck(detector.id);
+            let first_check = detector.subject_started(node_index, state.now);
+            if state.faults.absences.contains_key(&node) {
+                detector.await_return(node_index); // It has crashed and restarted while it was draining.
+            }
+            if state.setup.restart.is_some() && (startup > Span::ZERO || first_check > state.now) {
+                state.schedule(first_check, ScheduledEvent::Membership(node, step));
+            }
+        }
+        if startup > Span::ZERO {
+            for detector in &mut state.detectors {
+                detector.scorer.record(node, Status::Starting, true, state.now);
+            }
+            state.schedule(state.now + startup, ScheduledEvent::Membership(node, MembershipStep::Ready));
+            self.start_fault(fault_id_of_start(node), FaultTarget::Node(node), STARTING);
+        }
+    }
+
+    #[cold]
+    pub(super) fn handle_membership_step(&mut self, node: NodeId, step: MembershipStep) {
+        let state = &mut self.state;
+        let (now, node_index) = (state.now, state.node_order.index_of(node));
+        // The steps of an earlier leave or start have other times.
+        let is_stop_due = state.faults.absences.get(&node).is_some_and(|absence| absence.stops_at == now);
+        let has_started = now == state.detectors[0].scorer.last_started(node) + state.setup.startup;
+        match step {
+            MembershipStep::Announce => self.announce_leave(node, node_index),
+            MembershipStep::Stop if is_stop_due => self.stop(node),
+            MembershipStep::Ready if has_started && state.node_states[node_index.as_usize()].is_up() => {
+                state.detectors.iter_mut().for_each(|detector| detector.scorer.startup_ended(node, now));
+                self.end_fault(fault_id_of_start(node));
+            }
+            MembershipStep::FirstCheck(id) => {
+                let (detectors, node_order, mut scheduler) = state.detectors_and_scheduler();
+                for (pair, time) in detectors[id.index()].restart_timeouts(node_order, node_index, now) {
+                    scheduler.check_deadline(id, pair, Some(time));
+                }
+            }
+            MembershipStep::Stop | MembershipStep::Ready => (),
+        }
+    }
+
+    /// A paused node says it later, unless it is stopped before.
+    fn announce_leave(&mut self, node: NodeId, node_index: NodeIndex) {
+        let state = &mut self.state;
+        if state.faults.absences.contains_key(&node)
+            && state.node_states[node_index.as_usize()].is_up()
+            && !state.delay_io(node_index, ScheduledEvent::Membership(node, MembershipStep::Announce))
+        {
+            self.topology.leave(&mut self.nodes[node_index.as_usize()], &mut state.node_context(node_index));
+            self.notify_observers();
+        }
+    }
+
+    fn begin_without(&mut self, member: NodeId) {
+        for other in (0..self.state.setup.cluster.nodes()).map(NodeId).filter(|other| *other != member) {
+            let other = self.state.node_order.index_of(other);
+            if self.state.node_states[other.as_usize()].is_up() {
+                let mut context = self.state.node_context(other);
+                self.topology.begin_without(&mut self.nodes[other.as_usize()], &mut context, member);
+                self.notify_observers();
+            }
+        }
+    }
+
+    fn stop(&mut self, node: NodeId) {
+        if !self.state.faults.by_id.contains_key(&fault_id_of_stop(node)) {
+            self.start_fault(fault_id_of_stop(node), FaultTarget::Node(node), STOPPED);
+        }
+    }
+}
