@@ -20,15 +20,15 @@ pub use crate::base::units::range::MinMax;
 pub use crate::cli::storage::StoredResults;
 pub use crate::commands::Experiment;
 pub use crate::engine::control::RunControl;
-pub use crate::engine::outcome::history::{History, Status};
+pub use crate::engine::outcome::history::{History, Status, StopReason};
 pub use crate::engine::outcome::run_outcome::{
-    Cause, CrashRecord, Leadership, MissingCounts, WrongOpinion, WrongOpinionEnd,
+    Cause, CrashRecord, Durations, Leadership, LeavesAndJoins, MissingCounts, WrongOpinion, WrongOpinionEnd,
 };
 pub use crate::engine::protocol::Latency;
 pub use crate::engine::protocol::cluster::NodeId;
 pub use crate::engine::rng::{Random, RandomPurpose, RandomStreams, mix};
 pub use crate::engine::simulation::EngineOutput;
-pub use crate::model::clients::{ClientOutcome, FailureCause};
+pub use crate::model::clients::{ClientOutcome, Collapse, FailureCause};
 pub use crate::model::detectors::DetectorKind;
 pub use crate::model::faults::FaultConfig;
 pub use crate::model::latencies::DistributionKind;

@@ -88,6 +88,7 @@ pub fn simulate_scenarios(
         keeps_history: scenarios.iter().any(|scenario| scenario.clients.is_some()),
         restart: scenario.restart_policy(),
         startup: scenario.members.startup,
+        load: scenario.load(),
     };
     start_engine(scenarios, detector, &setup, control)
 }

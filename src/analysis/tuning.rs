@@ -1,9 +1,10 @@
 //! Reviews an interval and a timeout, and changes them as little as the goals require.
 //!
 //! `settings` lists the values to try, `assessment` has them simulated, and `search` chooses. `detection` measures the
-//! detection time in a `failure_experiment`.
+//! detection time in a `failure_experiment`. `cascade` tries what a false positive does to the chosen setting.
 
 mod assessment;
+mod cascade;
 mod detection;
 mod failure_experiment;
 mod goals;
@@ -13,6 +14,7 @@ mod settings;
 mod tests;
 
 pub(crate) use assessment::{Candidate, Evaluator, Risks};
+pub(crate) use cascade::CascadeRisk;
 pub use goals::{DetectionGoal, FalsePositivesGoal, MessagesGoal, SurvivalGoal};
 pub(crate) use goals::{GoalKind, Goals, Margin};
 pub(crate) use search::{Advice, Tuning, tune};

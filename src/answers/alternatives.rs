@@ -20,7 +20,7 @@ pub(super) use clients::FAILED_PER_MONTH;
 pub(super) use tables::OVERVIEW_ROWS;
 
 /// The metrics that are shown of each alternative.
-const MAIN_METRICS: [Metric; 27] = [
+const MAIN_METRICS: [Metric; 29] = [
     Metric::FollowedNodes,
     Metric::Detected,
     Metric::Undetected,
@@ -39,6 +39,8 @@ const MAIN_METRICS: [Metric; 27] = [
     BUSIEST_BYTES.metric,
     Metric::QueueWaitMean,
     Metric::RepeatedRestarts,
+    Metric::CollapsedRuns,
+    Metric::UnrecoveredRuns,
     Metric::Failovers,
     Metric::UnfinishedFailovers,
     Metric::FailoverMean,
@@ -205,7 +207,7 @@ impl Alternatives<'_> {
             let affected = self.matching(|metrics| metrics.has_any(metric));
             (!affected.is_empty()).then(|| format!("{text} ({}).", self.names(&affected)))
         };
-        let undetected = warning(Metric::Undetected, "Some crashes are never detected");
+        let undetected = self.undetected_sentence();
         // Their detection times only look good, because the nodes are mostly marked down already.
         let too_short = self.matching(|metrics| metrics.has_too_short_timeout);
         let usable = self.matching(|metrics| !metrics.has_too_short_timeout && !metrics.is_overloaded);
@@ -215,8 +217,12 @@ impl Alternatives<'_> {
         let overloaded =
             (!overloaded.is_empty()).then(|| format!("A node is overloaded ({}).", self.names(&overloaded)));
         let stuck = warning(Metric::StuckDown, "Living nodes stay marked down");
-        let problems =
-            overloaded.into_iter().chain(stuck).reduce(|first, second| format!("{first} {second}"));
+        let collapsed = warning(Metric::CollapsedRuns, "The cluster collapses");
+        let unrecovered = warning(Metric::UnrecoveredRuns, "It does not always recover");
+        let problems = [collapsed, unrecovered, overloaded, stuck]
+            .into_iter()
+            .flatten()
+            .reduce(|first, second| format!("{first} {second}"));
         if self.is_about_failed_requests() {
             return self.fewest_failed_sentences().into_iter().chain(problems).collect::<Vec<_>>().join(" ");
         }
@@ -248,6 +254,19 @@ impl Alternatives<'_> {
         sentences.splice(position..position, self.client_sentences());
         sentences.extend(cost);
         sentences.join(" ")
+    }
+
+    /// Which alternatives miss crashes is often the point of a comparison, so a few are named even if their names are long.
+    fn undetected_sentence(&self) -> Option<String> {
+        const MOST_NAMED: usize = 3;
+        let affected = self.matching(|metrics| metrics.has_any(Metric::Undetected));
+        let names = Vec::from_iter(affected.iter().map(|index| self.all[*index].name.as_str()));
+        let names = match names.len() {
+            0 => return None,
+            count @ ..=MOST_NAMED if count < self.all.len() && names[0].contains(',') => names.join("; "),
+            _ => self.names(&affected),
+        };
+        Some(format!("Some crashes are never detected ({names})."))
     }
 
     /// Whether these are settings to choose from, and none is both the fastest and the least often wrong.

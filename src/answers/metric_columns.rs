@@ -143,7 +143,7 @@ fn value_cell(estimate: Option<Estimate>) -> String {
 }
 
 /// The metrics that are written without `--all-columns`.
-const MAIN_METRICS: [Metric; 22] = [
+const MAIN_METRICS: [Metric; 24] = [
     Metric::Crashes,
     Metric::Undetected,
     Metric::DetectionMean,
@@ -161,6 +161,8 @@ const MAIN_METRICS: [Metric; 22] = [
     Metric::FailoverMean,
     Metric::FailedRequests,
     Metric::Availability,
+    Metric::CollapsedRuns,
+    Metric::UnrecoveredRuns,
     Metric::FailedRequestsPerMonth,
     Metric::FailedRequestsPerMonthCrash,
     Metric::FailedRequestsPerMonthPause,

@@ -8,7 +8,7 @@ pub(crate) use data::write_tuning;
 use super::charts::{error_bar, number_axis};
 use super::long_term::{ESTIMATED, RateBasis, at_once_sentence, causes_sentence, caveats, rate_sentence};
 use super::setup::{evidence_text, list_text};
-use crate::analysis::tuning::{Advice, Candidate, GoalKind, Tuning};
+use crate::analysis::tuning::{Advice, Candidate, CascadeRisk, GoalKind, Tuning};
 use crate::answers::formats::chart::{Chart, Drawing};
 use crate::answers::formats::{Block, Report, Section};
 use crate::base::statistics::Estimate;
@@ -98,6 +98,7 @@ fn answer(tuning: &Tuning) -> String {
             format!("No {which} is shown to {} {conditions}.", goals_text(tuning, named))
         }
     }];
+    sentences.extend(tuning.cascade.map(cascade_warning));
     if tuning.is_cut_short {
         sentences.push("The search ended early to save time; with fewer nodes, it tries more.".to_owned());
     }
@@ -124,6 +125,25 @@ fn answer(tuning: &Tuning) -> String {
     // The detection time and what is survived need no estimates.
     sentences.retain(|sentence| sentence != ESTIMATED || is_about_rates(tuning));
     sentences.join(" ")
+}
+
+fn cascade_warning(risk: CascadeRisk) -> String {
+    let CascadeRisk { pause_s, runs, cascades, lasting_collapses, assumes_backlog } = risk;
+    let (danger, count, effect, cures) = match (cascades, lasting_collapses) {
+        (0, count) => ("a collapse", count, "kept most requests failing", "fewer retries, a shorter backlog"),
+        (count, _) => (
+            "a cascade",
+            count,
+            "overloaded other nodes until they were declared dead, too",
+            "a shallow check, a limit on removals",
+        ),
+    };
+    let condition = if assumes_backlog { "if requests can wait at a node, " } else { "" };
+    format!(
+        "Warning: {condition}one false positive can start {danger}. In {count} of {runs} runs, a pause of {} at one node {effect}. \
+         Try {cures} or spare capacity.",
+        short_duration(pause_s)
+    )
 }
 
 /// Several notes would be too long for a headline. They are warnings beside it.

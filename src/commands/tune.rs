@@ -4,7 +4,7 @@ use super::{ConditionsInput, ScenarioInput, Workspace};
 use crate::analysis::runner::{Plan, RunId, Runner};
 use crate::analysis::sampling::{Effort, FaultSampler};
 use crate::analysis::tuning::{
-    Evaluator, GoalKind, Goals, Margin, Risks, Settings, SurvivalGoal, Tuning, tune,
+    CascadeRisk, Evaluator, GoalKind, Goals, Margin, Risks, Settings, SurvivalGoal, Tuning, tune,
 };
 use crate::answers::formats::Report;
 use crate::answers::{RateBasis, tuning_report, write_tuning};
@@ -66,6 +66,12 @@ impl TuneCommand {
         let mut steps = Steps { workspace, count: 0 };
         let mut tuning = tune(&self.settings, self.unrestricted.as_ref(), self.goals, &mut steps)?;
         self.add_other_conditions(&mut tuning, &mut steps)?;
+        let (scenario, detection_s) = (&tuning.scenario, tuning.chosen.detection.time.value);
+        if CascadeRisk::applies_to(scenario) && detection_s.is_finite() {
+            let id = RunId { combination: steps.count + 1, run: 0 };
+            tuning.cascade = workspace
+                .sample(id, scenario, |control| CascadeRisk::find(scenario, detection_s, control))?;
+        }
         workspace.check_interrupted()?;
         let report = tuning_report(&tuning);
         if let Some(folder) = &workspace.folder {

@@ -13,6 +13,7 @@ mod fault;
 pub(crate) mod fault_effect;
 pub(crate) mod followed;
 mod latency;
+mod load;
 pub(crate) mod node_map;
 pub(crate) mod observers;
 pub(crate) mod opinion;
@@ -32,6 +33,7 @@ pub(crate) use fault_effect::{
     PauseEffect, PauseScope, ResumeOrder,
 };
 pub use latency::Latency;
+pub(crate) use load::{Backlogs, Load, Work};
 pub(crate) use observers::{Authority, ObserverGroup, Watches};
 pub(crate) use opinion::{Opinion, SuspicionReason};
 pub(crate) use payloads::PayloadId;

@@ -26,6 +26,7 @@ mod simultaneous;
 mod stalls;
 mod state;
 mod tcp_messages;
+mod waiting_probes;
 
 use std::rc::Rc;
 
@@ -42,7 +43,7 @@ use super::outcome::message_counts::MessageCounts;
 use super::outcome::run_outcome::Outcome;
 use super::protocol::cluster::{Cluster, NodeId, Pair};
 use super::protocol::prefetch::prefetch;
-use super::protocol::{Detector, FaultEvent, MESSAGE_BYTES, PauseScope, Properties, Topology};
+use super::protocol::{Detector, FaultEvent, Load, MESSAGE_BYTES, PauseScope, Properties, Topology};
 use super::rng::RandomStreams;
 use crate::base::units::time::{Span, Time};
 use crate::engine::protocol::FaultEffect;
@@ -85,6 +86,9 @@ pub(crate) struct RunSetup<'a> {
     pub restart: Option<RestartPolicy>,
     /// How long the application of a member needs to start, except at the beginning of the run.
     pub startup: Span,
+    /// Set if messages for the application wait behind the requests of clients. Then there is no fast path, and only one
+    /// detector.
+    pub load: Option<&'a dyn Load>,
 }
 
 impl RunSetup<'_> {
@@ -95,7 +99,10 @@ impl RunSetup<'_> {
 
     /// Whether nodes change at times that are not in the plan of the faults. The fast path must know them all.
     fn has_unplanned_changes(&self) -> bool {
-        self.restart.is_some() || self.startup > Span::ZERO || self.has_planned_absences()
+        self.restart.is_some()
+            || self.load.is_some()
+            || self.startup > Span::ZERO
+            || self.has_planned_absences()
     }
 }
 
@@ -176,7 +183,7 @@ fn failure_detector<D: Detector>(
     let RunSetup { cluster, network, random_streams, count_from, .. } = *setup;
     let mut scorer = Scorer::new(cluster, properties, count_from);
     scorer.followed = Rc::clone(followed);
-    scorer.history = setup.keeps_history.then(History::default);
+    scorer.history = (setup.keeps_history || setup.load.is_some()).then(History::default);
     if setup.restart.is_some() {
         scorer.count_restarts();
     }
@@ -269,6 +276,8 @@ enum ScheduledEvent<M, T> {
     StallLimit(NodeIndex),
     /// A node leaves or starts.
     Membership(NodeId, MembershipStep),
+    /// A node may have served the requests before a waiting probe.
+    BacklogServed(NodeIndex),
 }
 
 /// A message on its way, with its sender and receiver.
@@ -445,6 +454,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             ScheduledEvent::Restart(node, step) => self.handle_restart_step(node, step),
             ScheduledEvent::StallLimit(node_index) => self.stall_limit_reached(node_index),
             ScheduledEvent::Membership(node, step) => self.handle_membership_step(node, step),
+            ScheduledEvent::BacklogServed(node_index) => self.answer_waiting_probes(node_index),
         }
     }
 

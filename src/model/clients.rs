@@ -5,10 +5,12 @@
 //! - `config` and `actions`: the tables `[clients]` and `[actions]`.
 //! - `periods` and `timeline`: when a node cannot serve requests, and why.
 //! - `balanced`: clients that spread their requests over all nodes in service.
+//! - `backlog`: the same if requests wait at nodes that have too many.
 //! - `leaders`: clients that need one certain node, a leader or a node with a standby.
 //! - `majority`: when an elected leader cannot store writes.
 
 mod actions;
+mod backlog;
 mod balanced;
 mod config;
 mod leaders;
@@ -22,6 +24,7 @@ use std::ops::Range;
 use crate::base::units::time::Time;
 use crate::engine::outcome::history::History;
 pub(crate) use actions::Actions;
+pub use backlog::Collapse;
 use config::Target;
 pub(crate) use config::{Clients, ClientsReadContext};
 pub use outcome::{ClientOutcome, FailureCause};
@@ -37,6 +40,11 @@ impl Clients {
             (Target::Leader, _) => leaders::add_elected(self, &timelines, &mut tally),
             (Target::All, Some(_)) => leaders::add_standbys(self, &timelines, &mut tally),
             (Target::All, None) => balanced::add(self, &timelines, &mut tally),
+        }
+        // The failovers stay. The requests fail in other ways.
+        if self.backlog.is_some() {
+            tally.outcome = ClientOutcome { failed: Default::default(), retried: 0.0, ..tally.outcome };
+            backlog::add(self, history, &mut tally);
         }
         tally.outcome
     }

@@ -8,9 +8,9 @@
 //! `docs/internals/architecture.md` contains a complete example.
 
 mod duration;
+mod experiments;
 mod monitor_lease;
 mod recurrence;
-mod repeated_failure;
 mod schedule;
 mod selector;
 #[cfg(test)]
@@ -26,9 +26,9 @@ use crate::engine::protocol::{Fault, FaultContext, FaultEvent};
 use crate::engine::rng::RandomStreams;
 use crate::model::logs::ReplayKind;
 pub(crate) use crash::CrashProfile;
+pub(crate) use experiments::Failure;
 pub(crate) use monitor_lease::apply_monitor_lease;
 pub(crate) use recurrence::Recurrence;
-pub(crate) use repeated_failure::Failure;
 pub(crate) use schedule::FaultSchedule;
 pub(crate) use selector::{NodeSet, Target};
 pub(crate) use timing::{FaultTiming, StartTimes};

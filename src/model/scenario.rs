@@ -29,8 +29,8 @@ use crate::base::config::{
 use crate::base::error::{Diagnostics, Error, printable};
 use crate::base::units::time::Span;
 use crate::engine::monitoring::VerdictPolicy;
-use crate::engine::protocol::Properties;
 use crate::engine::protocol::cluster::{Cluster, NodeId, NodeRole};
+use crate::engine::protocol::{Load, Properties};
 use crate::engine::simulation::RestartPolicy;
 use crate::model::clients::{Actions, Clients, ClientsReadContext};
 use crate::model::detectors::{DetectorConfig, HeartbeatTiming};
@@ -378,6 +378,12 @@ impl Scenario {
         self.actions?.restart_policy()
     }
 
+    /// The clients, if probes wait behind their requests.
+    pub(crate) fn load(&self) -> Option<&dyn Load> {
+        let clients = self.clients.as_ref().filter(|clients| clients.backlog.is_some())?;
+        self.topology_properties().application_message.map(|_| clients as &dyn Load)
+    }
+
     /// The time after its start in which a node does not work yet, or is not checked.
     pub(crate) fn time_to_start(&self) -> Span {
         self.members.startup.max(self.verdict.policy.map_or(Span::ZERO, |policy| policy.initial_delay))
@@ -386,6 +392,7 @@ impl Scenario {
     /// Whether nodes change at times that no fault names. Then a run has no fast path.
     pub(crate) fn has_unplanned_changes(&self) -> bool {
         self.restart_policy().is_some()
+            || self.load().is_some()
             || self.time_to_start() > Span::ZERO
             || self.faults.iter().any(FaultConfig::changes_members)
     }

@@ -77,6 +77,7 @@ fn is_plausible_for_clients(clients: &ClientOutcome) -> bool {
         rejected_writes,
         clients.failover_s,
         clients.longest_failover_s,
+        clients.collapse.unwrap_or_default().seconds,
     ];
     sums.iter().chain(&clients.failed).all(|sum| (0.0..1e40).contains(sum))
         && are_counts(&[clients.failovers, clients.unfinished_failovers])

@@ -70,7 +70,7 @@ pub(super) struct Spacing {
     pub reaction: f64,
     /// The time within which a trial starts, so that it meets heartbeats and checks in every phase.
     cycle: f64,
-    /// Whether a fault leaves traces: a detector has learned from it, or a node is gone.
+    /// Whether a fault leaves traces: a detector has learned from it, a node is gone, or requests have piled up.
     remembers: bool,
 }
 
@@ -85,7 +85,9 @@ impl Spacing {
         let reaction = libm::exp2((2.0 * libm::log2(reaction)).ceil() / 2.0);
         let elections =
             if scenario.topology_properties().elects_leader { ROUNDS_OF_FIRST_ELECTION } else { 0.0 };
-        let remembers = scale.restart.is_none() || scenario.detector.kind.implementation().learns();
+        let remembers = scale.restart.is_none()
+            || scenario.load().is_some()
+            || scenario.detector.kind.implementation().learns();
         Spacing { warmup: elections * reaction + scale.warmup, reaction, cycle: scale.cycle, remembers }
     }
 }
@@ -414,6 +416,7 @@ impl<'a> Trials<'a> {
             keeps_history: false,
             restart: scenario.restart_policy(),
             startup: scenario.members.startup,
+            load: scenario.load(),
         };
         let work = (cost * 1e6) as u64;
         self.control.plan(work);

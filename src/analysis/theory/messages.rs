@@ -83,6 +83,12 @@ fn obstacle(scenario: &Scenario, traffic: &TrafficPattern) -> Option<String> {
     if sends_replies && !is_fixed_rate && !scenario.faults.is_empty() {
         return Some("the next probe of a crashed node waits for a timeout".to_owned());
     }
+    if scenario.topology_properties().needs_application()
+        && !scenario.faults.is_empty()
+        && (scenario.load().is_some() || !scenario.members.startup.is_zero())
+    {
+        return Some("a busy or starting application delays its messages".to_owned());
+    }
     if sends_replies && depends_on_link {
         return Some("the number of replies depends on the link and the queue".to_owned());
     }

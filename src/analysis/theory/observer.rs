@@ -127,9 +127,15 @@ impl Observer<'_> {
             if fault.crash_profile().refuses_connections && scenario.network.reacts_to_close() {
                 return Some("a closed connection reveals the crash before the timeout".to_owned());
             }
+            if fault.crash_profile().refuses_connections && scenario.topology_model().only_pings {
+                return Some("the machine of a crashed process still answers".to_owned());
+            }
             if fault.implementation().affects_observers(&cluster) {
                 return Some("observers crash, too".to_owned());
             }
+        }
+        if scenario.load().is_some() && !scenario.faults.is_empty() {
+            return Some("a backlog of requests may delay replies".to_owned());
         }
         if may_restart_within(scenario, self.latest().value) {
             return Some("nodes may restart before their crash is detected".to_owned());

@@ -110,7 +110,9 @@ impl FailureExperiment {
         let failures = FaultConfig::repeated_failure(self.failure, rounds.nodes, first, every, length);
         let of_conditions = &scenario.faults[scenario.own_faults().len()..];
         let faults = [&[failures], &lasting[..], of_conditions].concat();
-        Scenario { faults, replications: runs as u32, warmup, duration, ..scenario.clone() }
+        // So many failures would overload the other nodes, which then would be marked down before their turn.
+        let clients = scenario.clients.map(|clients| clients.with_backlog(None));
+        Scenario { faults, clients, replications: runs as u32, warmup, duration, ..scenario.clone() }
     }
 
     /// As many nodes fail together as can without affecting each other.

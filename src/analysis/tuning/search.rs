@@ -10,6 +10,7 @@
 //! A limit for stalls is independent of these values. If it is in the way, it is raised first.
 
 use super::assessment::{Assessor, Candidate, Evaluator, PLENTY_OF_HEARTBEATS, Precision};
+use super::cascade::CascadeRisk;
 use super::goals::{GoalKind, Goals, Margin, SurvivalGoal};
 use super::settings::{Setting, Settings};
 use crate::base::error::Error;
@@ -66,6 +67,8 @@ pub(crate) struct Tuning {
     pub is_cut_short: bool,
     /// The false positives of the chosen setting in other conditions, by their name.
     pub elsewhere: Vec<(&'static str, LongTermRate)>,
+    /// Set if one false positive can take other nodes down with the chosen setting.
+    pub cascade: Option<CascadeRisk>,
 }
 
 /// What to do.
@@ -159,6 +162,7 @@ pub(crate) fn tune(
         excluded: None,
         is_cut_short: false,
         elsewhere: Vec::new(),
+        cascade: None,
     };
     if !tuning.meets_goals() && goals.count() > 0 {
         tuning.is_cut_short = search.is_cut_short;

@@ -20,21 +20,9 @@ impl RunReport<'_> {
         }
         let failed = self.is_about_clients().then(|| self.failed_sentence());
         let (writes, failover) = (self.writes_sentence(), self.failover_sentence());
-        match self.total(Metric::Leaves) > 0.0 && self.is_about_clients() {
-            true => {
-                [writes, self.harmless_leaves_sentence(), failed, failover].into_iter().flatten().collect()
-            }
-            false => [writes, failover, failed].into_iter().flatten().collect(),
-        }
-    }
-
-    /// Says so if requests only fail for other reasons.
-    fn harmless_leaves_sentence(&self) -> Option<String> {
-        // A leave can also overload the other nodes.
-        let by_leaves =
-            self.total(Metric::FailedRequestsDeployment) + self.total(Metric::FailedRequestsOverload);
-        (by_leaves == 0.0 && self.total(Metric::FailedRequests) > 0.0)
-            .then(|| "No request fails because of a planned leave.".to_owned())
+        let sentences =
+            if self.has_leaves_or_joins() { [writes, failed, failover] } else { [writes, failover, failed] };
+        sentences.into_iter().flatten().collect()
     }
 
     pub(super) fn restart_loop_sentence(&self) -> Option<String> {
@@ -45,6 +33,36 @@ impl RunReport<'_> {
                 percent(repeated / all)
             )
         })
+    }
+
+    /// Whether most requests fail for a while although their nodes work, when that begins, and whether it ends.
+    pub(super) fn collapse_sentences(&self) -> Option<String> {
+        let (collapsed, unrecovered) =
+            (self.value(Metric::CollapsedRuns)?, self.total(Metric::UnrecoveredRuns));
+        let Some(start) = self.value(Metric::CollapseStartMean).map(short_duration) else {
+            return Some("The cluster does not collapse.".to_owned());
+        };
+        let runs = format!("({} of {})", format_number(collapsed), counted(self.runs(), "run"));
+        Some(match unrecovered {
+            0.0 => {
+                let length = short_duration(self.total(Metric::Collapsed) / collapsed);
+                format!("The cluster collapses at {start} and recovers after {length} {runs}.")
+            }
+            _ if unrecovered == collapsed => {
+                format!("The cluster collapses at {start} and does not recover {runs}.")
+            }
+            _ => format!(
+                "The cluster collapses at {start} {runs}. In {}, it does not recover.",
+                counted(unrecovered, "run")
+            ),
+        })
+    }
+
+    pub(super) fn collapse_fact(&self) -> Option<String> {
+        let start = with_margin(self.summary.estimate(Metric::CollapseStartMean)?, short_duration);
+        let length = short_duration(self.total(Metric::Collapsed) / self.total(Metric::CollapsedRuns));
+        let at_least = if self.total(Metric::UnrecoveredRuns) > 0.0 { "at least " } else { "" };
+        Some(format!("most requests fail from {start} on; it lasts {at_least}{length} on average"))
     }
 
     fn writes_sentence(&self) -> Option<String> {
@@ -72,6 +90,10 @@ impl RunReport<'_> {
     }
 
     fn failover_sentence(&self) -> Option<String> {
+        // Clients turn to other nodes, but that does not help them.
+        if self.total(Metric::CollapsedRuns) > 0.0 {
+            return None;
+        }
         let (finished, unfinished) = (self.total(Metric::Failovers), self.total(Metric::UnfinishedFailovers));
         if finished == 0.0 {
             return (unfinished > 0.0).then(|| "After a fault, requests fail until the run ends.".to_owned());
@@ -98,13 +120,23 @@ impl RunReport<'_> {
     fn failed_sentence(&self) -> String {
         let (failed, cause) =
             (self.total(Metric::FailedRequests), main_cause_text(|metric| self.total(metric)));
+        // A leave can also overload the other nodes.
+        let by_leaves =
+            self.total(Metric::FailedRequestsDeployment) + self.total(Metric::FailedRequestsOverload);
+        let others = if self.total(Metric::Leaves) > 0.0 && by_leaves == 0.0 {
+            "Planned leaves cost no requests, but "
+        } else {
+            ""
+        };
         match self.value(Metric::FailedRequestsPerMonth) {
             _ if failed == 0.0 => match self.too_rare_fault() {
                 Some(fault) => format!("No request fails in these runs, but they are too short for {fault}."),
                 None => "No request fails.".to_owned(),
             },
-            Some(per_month) => format!("{} requests fail per month{cause}.", request_count(per_month)),
-            None => format!("{} requests fail per run{cause}.", request_count(failed / self.runs())),
+            Some(per_month) => {
+                format!("{others}{} requests fail per month{cause}.", request_count(per_month))
+            }
+            None => format!("{others}{} requests fail per run{cause}.", request_count(failed / self.runs())),
         }
     }
 

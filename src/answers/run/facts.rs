@@ -27,6 +27,7 @@ impl RunReport<'_> {
             ""
         };
         let facts = [
+            ("collapse", self.collapse_fact()),
             ("detection time", Some(self.detection_fact())),
             ("undetected", if_any(Metric::Undetected, &|count| self.undetected_fact(count))),
             ("leaves", self.membership_fact(Metric::Leaves, Metric::LeaveMean)),

@@ -100,6 +100,7 @@ impl RunReport<'_> {
         let position = if self.is_about_clients() { usize::from(is_cause) } else { sentences.len() };
         sentences.splice(position..position, self.client_sentences());
         let alarms = [
+            self.collapse_sentences(),
             self.restart_loop_sentence(),
             self.killed_sentence(),
             // Crashes that are never detected say the same more directly.

@@ -9,7 +9,7 @@ use crate::model::metrics::Metric;
 
 /// The labels and the metrics. Indented rows are details, which are left out if they are zero or repeat the row that they
 /// belong to.
-const ROWS: [(&str, Metric); 51] = [
+const ROWS: [(&str, Metric); 55] = [
     ("crashes", Metric::Crashes),
     ("  detected", Metric::Detected),
     ("  ended before detection", Metric::Missed),
@@ -50,6 +50,10 @@ const ROWS: [(&str, Metric); 51] = [
     ("failover time, max", Metric::FailoverMax),
     ("failed requests", Metric::FailedRequests),
     ("failed requests per month", Metric::FailedRequestsPerMonth),
+    ("runs with a collapse", Metric::CollapsedRuns),
+    ("runs that end in one", Metric::UnrecoveredRuns),
+    ("start of the first collapse, mean", Metric::CollapseStartMean),
+    ("time in collapse", Metric::Collapsed),
     ("requests that needed a retry", Metric::RetriedRequests),
     ("conflicting writes", Metric::ConflictingWrites),
     ("writes that fencing tokens rejected", Metric::RejectedWrites),

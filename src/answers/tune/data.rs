@@ -5,7 +5,7 @@ use std::io;
 use serde::Serialize;
 
 use super::{answer, lines_to_paste};
-use crate::analysis::tuning::{Advice, Candidate, GoalKind, Tuning};
+use crate::analysis::tuning::{Advice, Candidate, CascadeRisk, GoalKind, Tuning};
 use crate::answers::formats::{DataTable, Report, serialize_precisely};
 use crate::answers::write_scenario;
 use crate::base::files::ResultsFolder;
@@ -27,6 +27,8 @@ struct Answer<'a> {
     slower: Option<JsonSetting<'a>>,
     excluded: Option<JsonSetting<'a>>,
     current: JsonSetting<'a>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cascade: Option<CascadeRisk>,
     notes: &'a [String],
 }
 
@@ -128,6 +130,7 @@ pub(super) fn object(tuning: &Tuning) -> impl Serialize {
         slower: tuning.slower.as_ref().map(setting),
         excluded: tuning.excluded.as_ref().map(setting),
         current: setting(&tuning.current),
+        cascade: tuning.cascade,
         notes: scenario.conditions.as_ref().map_or(&[], |conditions| &conditions.notes),
     }
 }

@@ -496,6 +496,19 @@ impl WrongOpinionExplanation<'_, '_> {
                 );
             }
         }
+        if let Some(capacity) =
+            context.scenario.load().and(context.scenario.clients).and_then(|clients| clients.capacity)
+            && !self
+                .messages(|message, step| message.to == pair.subject && step == MessageStep::Queued)
+                .is_empty()
+        {
+            return format!(
+                "Requests had piled up at {}, which serves {capacity}. {} of {} waited behind them for too long.",
+                self.subject,
+                count_text(missing.queued, "probe"),
+                self.observer
+            );
+        }
         match context.scenario.topology_properties().capacity {
             Some(Capacity { per_message, queue }) => format!(
                 "{text} {} needs {per_message} for each message, and its queue holds {queue}.",

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use smallvec::SmallVec;
+
 use crate::base::units::time::Time;
 use crate::engine::protocol::cluster::NodeId;
 use crate::engine::protocol::fault_effect::PauseScope;
@@ -46,7 +48,22 @@ pub enum StopReason {
 
 /// The periods of all nodes. One that has not ended lasts until [`Time::AFTER_ANY_RUN`].
 #[derive(Clone, Debug, Default)]
-pub struct History(BTreeMap<NodeId, NodeHistory>);
+pub struct History {
+    nodes: BTreeMap<NodeId, NodeHistory>,
+    /// The same in the order of time, for those who follow the run while it lasts.
+    changes: Vec<StatusChange>,
+}
+
+/// All that is true of a node from a time on.
+#[derive(Clone, Debug)]
+pub(crate) struct StatusChange {
+    pub time: Time,
+    pub node: NodeId,
+    pub statuses: SmallVec<[Status; USUAL_STATUSES]>,
+}
+
+/// Few nodes have more at once.
+const USUAL_STATUSES: usize = 4;
 
 #[derive(Clone, Debug, Default)]
 struct NodeHistory {
@@ -61,12 +78,16 @@ struct NodeHistory {
 impl History {
     /// The nodes to which something happened, each with its periods.
     pub fn nodes(&self) -> impl Iterator<Item = (NodeId, &[(Status, Range<Time>)])> {
-        self.0.iter().map(|(node, history)| (*node, &history.periods[..]))
+        self.nodes.iter().map(|(node, history)| (*node, &history.periods[..]))
+    }
+
+    pub(crate) fn changes(&self) -> &[StatusChange] {
+        &self.changes
     }
 
     /// A status begins, unless the node has it already. A crash ends whatever was true of the process.
     pub(in crate::engine) fn begin(&mut self, node: NodeId, status: Status, now: Time) {
-        let history = self.0.entry(node).or_default();
+        let history = self.nodes.entry(node).or_default();
         history.partitions += u32::from(status == Status::CutOff);
         if let Status::Crashed { .. } = status {
             history.end(|other| !matches!(other, Status::CutOff | Status::MarkedDown), now);
@@ -75,11 +96,12 @@ impl History {
             history.open.push(history.periods.len());
             history.periods.push((status, now..Time::AFTER_ANY_RUN));
         }
+        self.changes.push(history.change(node, now));
     }
 
     /// A status ends, unless another partition still cuts the node off.
     pub(in crate::engine) fn end(&mut self, node: NodeId, status: Status, now: Time) {
-        let Some(history) = self.0.get_mut(&node) else { return };
+        let Some(history) = self.nodes.get_mut(&node) else { return };
         history.partitions -= u32::from(status == Status::CutOff);
         match status {
             Status::CutOff if history.partitions > 0 => (),
@@ -87,10 +109,19 @@ impl History {
             Status::Crashed { .. } => history.end(|other| matches!(other, Status::Crashed { .. }), now),
             _ => history.end(|other| other == status, now),
         }
+        self.changes.push(history.change(node, now));
     }
 }
 
 impl NodeHistory {
+    fn change(&self, node: NodeId, time: Time) -> StatusChange {
+        StatusChange {
+            time,
+            node,
+            statuses: self.open.iter().map(|position| self.periods[*position].0).collect(),
+        }
+    }
+
     fn end(&mut self, ends: impl Fn(Status) -> bool, now: Time) {
         self.open.retain(|position| {
             let (status, period) = &mut self.periods[*position];

@@ -96,7 +96,7 @@ pub(crate) trait Topology: Sync {
     /// This node tells its observers that it leaves. Needs [`Properties::leave_takes`] or [`Properties::stall_limit`].
     fn leave(&self, _node: &mut Self::Node, _context: &mut impl Context<Self>) {}
 
-    /// The run begins without a member, which joins later.
+    /// This node has just started, and a member is away as planned.
     fn begin_without(&self, _node: &mut Self::Node, context: &mut impl Context<Self>, member: NodeId) {
         context.subject_left(member, Time::ZERO);
     }

@@ -177,6 +177,7 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
             detector.scorer.node_restarted(node, pairs, &observers, state.now);
         }
         self.nodes[node_index.as_usize()] = state.start_node(self.topology, node_index);
+        self.tell_of_absences(node_index);
         if is_member {
             self.member_started(node, node_index);
         }
@@ -269,6 +270,13 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
         arrived: Time,
     ) {
         let state = &mut self.state;
+        // One that has arrived earlier has taken its place in the backlog then.
+        if arrived == state.now
+            && state.needs_application(&in_flight.message)
+            && state.wait_for_requests(channel, in_flight)
+        {
+            return;
+        }
         let node_state = &state.node_states[in_flight.to.as_usize()];
         if node_state.has(NodeFlag::Down) {
             let refuses_connections = node_state.has(NodeFlag::RefusesConnections);
@@ -386,6 +394,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             detector.observer_crashed(&self.node_order, node_index, self.now);
         }
         self.clear_receive_queue(node_index);
+        self.discard_waiting_probes(node_index);
         self.clear_pauses(node_index);
         self.faults.hangs.remove(&node);
         if refuses_connections && self.setup.network.connections.on_disconnect != DisconnectPolicy::Ignore {
@@ -395,7 +404,7 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
 
     /// A fault begins or ends. Clients do not notice slow nodes, slow clocks and degraded links.
     fn add_to_history(&mut self, node: Option<NodeId>, effect: &FaultEffect, begins: bool) {
-        if !self.setup.keeps_history {
+        if self.detectors[0].scorer.history.is_none() {
             return;
         }
         for scorer in self.detectors.iter_mut().map(|detector| &mut detector.scorer) {

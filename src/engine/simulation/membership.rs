@@ -99,6 +99,19 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         self.end_fault(fault_id_of_stop(node));
     }
 
+    /// A new process gets the list of the present members, so it does not wait for those that are away.
+    pub(super) fn tell_of_absences(&mut self, node_index: NodeIndex) {
+        let state = &mut self.state;
+        let has_stopped = |node: &&NodeId| state.faults.by_id.contains_key(&fault_id_of_stop(**node));
+        for member in Vec::from_iter(state.faults.absences.keys().filter(has_stopped).copied()) {
+            self.topology.begin_without(
+                &mut self.nodes[node_index.as_usize()],
+                &mut state.node_context(node_index),
+                member,
+            );
+        }
+    }
+
     /// A new process of a member runs.
     pub(super) fn member_started(&mut self, node: NodeId, node_index: NodeIndex) {
         let (startup, state) = (self.state.setup.startup, &mut self.state);

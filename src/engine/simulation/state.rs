@@ -12,6 +12,7 @@ use super::node_context::NodeContext;
 use super::paused_nodes::PausedNodes;
 use super::simultaneous::SimultaneousEvents;
 use super::tcp_messages::TcpMessage;
+use super::waiting_probes::WaitingProbes;
 use super::{DeliveredOf, EventOf, InFlight, RunSetup, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::Event;
@@ -66,6 +67,8 @@ pub(super) struct Transit<'a, T: Topology> {
     pub(super) payloads: Payloads<T::PayloadItem>,
     /// Only for nodes that need time to handle a message.
     pub(super) receive_queues: BTreeMap<NodeIndex, ReceiveQueue<DeliveredOf<T>>>,
+    /// Only if probes wait behind the requests of clients.
+    pub(super) waiting_probes: Option<WaitingProbes<T::Message>>,
 }
 
 /// What is wrong with nodes at present. These are maps, because nearly all nodes are healthy. For a healthy node,
@@ -125,7 +128,7 @@ pub(super) struct Counters {
 pub(super) struct Shortcuts<'a> {
     /// `None` if all messages go through the event queue.
     pub(super) fast_path: Option<Box<FastPath<'a>>>,
-    /// Whether there is no partition, no blocked process and no event log, so that a message needs no further checks.
+    /// Whether there is no partition, no blocked process, no event log and no load, so that a message needs no further checks.
     pub(super) delivers_directly: bool,
     /// Whether any detector can have notifications.
     pub(super) can_have_notifications: bool,
@@ -206,6 +209,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
                 tcp_connections: TcpConnections::new(),
                 payloads: Payloads::new(),
                 receive_queues: BTreeMap::new(),
+                waiting_probes: setup.load.map(WaitingProbes::new),
             },
             faults: ActiveFaults::none(),
             counters: Counters {
@@ -216,7 +220,7 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
             },
             shortcuts: Shortcuts {
                 fast_path: None,
-                delivers_directly: setup.event_filter.is_none(),
+                delivers_directly: setup.event_filter.is_none() && setup.load.is_none(),
                 can_have_notifications: setup.restart.is_some()
                     || detectors.iter().any(FailureDetector::can_notify),
                 prefetches_pairs: pairs * FailureDetector::<D>::BYTES_PER_PAIR > CACHE_BYTES,
@@ -313,8 +317,10 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
     /// A partition, a pause of the process or of its input and output has begun or ended.
     pub(super) fn update_shortcuts(&mut self) {
         let none_is_blocked = self.faults.blocked_processes.is_empty();
-        self.shortcuts.delivers_directly =
-            none_is_blocked && self.partitions().is_empty() && self.setup.event_filter.is_none();
+        self.shortcuts.delivers_directly = none_is_blocked
+            && self.partitions().is_empty()
+            && self.setup.event_filter.is_none()
+            && self.setup.load.is_none();
         self.agenda.periodic_timers.keeps_positions =
             !(none_is_blocked && self.faults.paused_processes.is_empty());
     }

@@ -151,6 +151,7 @@ fn simulate_topology<T: Topology>(
         counts_by_second: end < 100,
         keeps_history: false,
         restart: None,
+        load: None,
         startup: Span::ZERO,
         event_filter: None,
     };

@@ -100,8 +100,7 @@ fn add_changes(troubles: &Troubles, failing: &Troubles, removed: &Removals, chan
 }
 
 fn removed_by_verdicts(clients: &Clients, timeline: &NodeTimeline) -> Removals {
-    let Some(remove) = clients.actions.remove else { return Removals::default() };
-    let delay = remove.after + clients.learn_after;
+    let Some(delay) = clients.removal_delay() else { return Removals::default() };
     let removal =
         |period: &Range<Time>| (period.start + delay..period.end + delay, FailureCause::FalsePositive);
     timeline.marked_down.iter().map(removal).collect()

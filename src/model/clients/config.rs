@@ -24,8 +24,10 @@ crate::table! {
         pub(super) breaker: Option<Breaker> = optional(),
         /// How long clients need to learn that a node is out of service, or that another one leads.
         pub(super) learn_after: Span = default(Span::ZERO),
-        /// How many requests one node can serve. Further ones fail.
-        pub(super) capacity: Option<Frequency> = optional().such_as("50/s").or("no limit"),
+        /// How many requests one node can serve. Further ones fail, unless it has a backlog.
+        pub capacity: Option<Frequency> = optional().such_as("50/s").or("no limit"),
+        /// How many requests can wait at a node. A probe that the application answers waits behind them.
+        pub backlog: Option<u32> = optional().such_as("1000").or("none"),
         /// The share of clients that stay with a leader until it stops, and reach it in a partition.
         pub local_share: f64 = default(0.0).between(0, 1),
         /// Whether a successor lacks all that a leader has accepted since it was cut off.
@@ -83,6 +85,16 @@ impl Clients {
         self.target == Target::Leader || self.actions.fail_over.is_some()
     }
 
+    /// How long clients need to follow a verdict; `None` if no node is taken out of service.
+    pub(super) fn removal_delay(&self) -> Option<Span> {
+        self.actions.remove.map(|remove| remove.after + self.learn_after)
+    }
+
+    /// The same clients with another backlog, if they can have one.
+    pub(crate) fn with_backlog(self, backlog: Option<u32>) -> Clients {
+        Clients { backlog: backlog.filter(|_| self.capacity.is_some() && self.breaker.is_none()), ..self }
+    }
+
     /// About the longest time from a verdict until requests succeed again.
     pub(crate) fn delay_after_verdict(&self) -> Span {
         let restart = self.actions.restart_policy().map(|restart| restart.after + restart.takes);
@@ -93,6 +105,16 @@ impl Clients {
     fn check(&mut self, table: &TableReader<'_>, context: &ClientsReadContext) {
         if self.rate.per_second() == 0.0 {
             table.report("rate", "there are no requests", "write a rate above zero, or delete [clients]");
+        }
+        if self.backlog.is_some() && self.capacity.is_none() {
+            let reason = "`backlog` has no effect, because a node serves any number of requests at once";
+            table.report("backlog", reason, "write a capacity such as \"50/s\", or delete backlog");
+        } else if self.backlog.is_some() && self.breaker.is_some() {
+            table.report(
+                "backlog",
+                "a circuit breaker is not simulated together with a backlog",
+                "delete breaker or backlog",
+            );
         }
         let action = context.actions.and_then(|actions| actions.only_for_clients());
         match (self.target, action) {

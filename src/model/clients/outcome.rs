@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
+use super::Collapse;
 use crate::base::units::time::Time;
 
 /// Why a request fails.
@@ -55,6 +56,8 @@ pub struct ClientOutcome {
     pub longest_failover_s: f64,
     /// The faults after which requests still failed when the run ended.
     pub unfinished_failovers: u64,
+    /// Set if nodes have a backlog.
+    pub collapse: Option<Collapse>,
 }
 
 impl ClientOutcome {
@@ -62,9 +65,17 @@ impl ClientOutcome {
     pub fn failed_total(&self) -> f64 {
         self.failed.iter().sum()
     }
+
+    /// A request and its retry can lie on different sides of the warm-up, or of the end of a run.
+    pub(super) fn keep_within_requests(&mut self) {
+        let excess = (self.failed_total() / self.requests).max(1.0);
+        self.failed.iter_mut().for_each(|failed| *failed /= excess);
+        self.retried = self.retried.clamp(0.0, (self.requests - self.failed_total()).max(0.0));
+    }
 }
 
 /// Adds up the results in the measured part of a run.
+#[derive(Clone)]
 pub(super) struct Tally {
     /// Requests per second.
     rate: f64,
@@ -81,6 +92,10 @@ impl Tally {
     /// Leaves out the requests before this time.
     pub(super) fn begin_at(&mut self, start: Time) {
         *self = Tally::new(self.rate, start.clamp(self.measured.start, self.measured.end)..self.measured.end);
+    }
+
+    pub(super) fn measured(&self) -> Range<Time> {
+        self.measured.clone()
     }
 
     /// The measured part of a period, in seconds.

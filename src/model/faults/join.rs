@@ -2,7 +2,7 @@
 //!
 //! The number of nodes is fixed, so it is one of them. It is away until it joins, and all others know that.
 
-use super::timing::{FaultOccurrence, fault_events};
+use super::timing::{FaultOccurrence, StartTime, fault_events};
 use super::{FaultReadContext, FaultTiming, Target};
 use crate::base::config::{TableReader, optional, required};
 use crate::base::units::time::{Span, Time};
@@ -14,8 +14,8 @@ crate::table! {
     pub struct Join(context: FaultReadContext<'_>) {
         /// The new nodes.
         nodes: Target = required("n3"),
-        /// When they join.
-        at: Span = required("2m").above(0),
+        /// When they join; or a random time between two.
+        at: StartTime = required("2m"),
         /// They join one by one, this far apart.
         stagger: Option<Span> = optional().above(0).or("all at once"),
         #[serde(skip)]

@@ -31,6 +31,10 @@ crate::table! {
 impl Keyword for PauseScope {}
 
 impl Pause {
+    pub(super) fn of_process(schedule: FaultSchedule) -> Pause {
+        Pause { schedule, scope: PauseScope::Process, receive_buffer: None, on_resume: None }
+    }
+
     fn check(&mut self, table: &TableReader<'_>, _: &FaultReadContext<'_>) {
         if self.scope != PauseScope::Process && table.has("on_resume") {
             let reason = "timers keep running unless the whole process is paused";

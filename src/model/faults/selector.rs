@@ -112,6 +112,11 @@ impl Target {
         Target { names: vec!["leader".to_owned()], selection: Selection::Leader }
     }
 
+    pub(super) fn member(NodeId(member): NodeId) -> Target {
+        let nodes = std::iter::once(member..member + 1).collect();
+        Target { names: vec![format!("n{member}")], selection: Selection::Together(nodes) }
+    }
+
     /// This many members, chosen anew each time.
     pub(crate) fn random(count: u32) -> Target {
         Target { names: vec![format!("random:{count}")], selection: Selection::Random(count) }

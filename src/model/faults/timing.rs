@@ -40,7 +40,7 @@ crate::table! {
 /// When a fault first starts.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 #[serde(untagged)]
-enum StartTime {
+pub(super) enum StartTime {
     At(Span),
     /// At a random time between these two.
     Between {
@@ -87,14 +87,14 @@ impl FaultTiming {
     };
 
     /// Starts at a random time within `first`, and again within each such range after `every`.
-    pub(super) fn repeated(first: MinMax<Span>, every: Span, length: Span) -> FaultTiming {
+    pub(super) fn within(first: MinMax<Span>, every: Option<Span>, length: Span) -> FaultTiming {
         let (at, r#for) = (StartTime::Between { between: first }, FaultDuration::Fixed(length));
-        FaultTiming { at: Some(at), every: Some(every), r#for: Some(r#for), ..FaultTiming::ALWAYS }
+        FaultTiming { at: Some(at), every, r#for: Some(r#for), ..FaultTiming::ALWAYS }
     }
 
     /// Starts once at each node, and has no end.
-    pub(super) fn once(at: Span, stagger: Option<Span>) -> FaultTiming {
-        FaultTiming { at: Some(StartTime::At(at)), stagger, ..FaultTiming::ALWAYS }
+    pub(super) fn once(at: StartTime, stagger: Option<Span>) -> FaultTiming {
+        FaultTiming { at: Some(at), stagger, ..FaultTiming::ALWAYS }
     }
 
     pub(super) fn check(&mut self, table: &TableReader<'_>, context: &FaultReadContext<'_>) {

@@ -180,6 +180,11 @@ metrics! {
         in_long_term(Share(|run| (run.clients().failed[FailureCause::Overload as usize], run.months()))),
     FailedRequestsPerMonthDeployment "failed_requests_per_month_deployment" =>
         in_long_term(Share(|run| (run.clients().failed[FailureCause::Deployment as usize], run.months()))),
+    CollapsedRuns "collapsed_runs" => with_backlog(Total(|run| run.collapse().began.is_some().into())),
+    UnrecoveredRuns "unrecovered_runs" => with_backlog(Total(|run| run.collapse().is_final.into())),
+    CollapseStartMean "collapse_start_s_mean" =>
+        with_backlog(Ratio(|run| run.collapse().began.map_or((0.0, 0.0), |time| (time.seconds(), 1.0)))),
+    Collapsed "collapsed_s" => with_backlog(Sum(|run| run.collapse().seconds)),
     RetriedRequests "retried_requests" => with_clients(Sum(|run| run.clients().retried)),
     ConflictingWrites "conflicting_writes" => with_clients(Sum(|run| run.clients().conflicting_writes)),
     RejectedWrites "rejected_writes" => with_clients(Sum(|run| run.clients().rejected_writes)),
@@ -305,6 +310,11 @@ fn with_leaves(formula: MetricFormula) -> Definition {
 /// A metric for scenarios with clients.
 fn with_clients(formula: MetricFormula) -> Definition {
     always(formula).only_if(|run| run.clients.is_some())
+}
+
+/// A metric for clients whose requests can wait.
+fn with_backlog(formula: MetricFormula) -> Definition {
+    always(formula).only_if(|run| run.clients().collapse.is_some())
 }
 
 /// A metric for clients whose faults are typical of a month.

@@ -11,7 +11,7 @@ use crate::engine::outcome::run_outcome::{
     Cause, CrashOutcome, Leadership, LeavesAndJoins, Outcome, Restarts,
 };
 use crate::engine::simulation::EngineOutput;
-use crate::model::clients::ClientOutcome;
+use crate::model::clients::{ClientOutcome, Collapse};
 
 /// The results of one run.
 #[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
@@ -134,7 +134,7 @@ impl RunRecord {
                 Cause::ReportedByOther => self.possible.relayed_opinions,
                 Cause::Partition => self.possible.partitions,
                 Cause::Pause | Cause::ObserverPause => self.possible.pauses,
-                Cause::Overload => self.traffic.wait_times.is_some(),
+                Cause::Overload => self.traffic.wait_times.is_some() || self.clients().collapse.is_some(),
                 Cause::Loss | Cause::StartUp | Cause::Latency => true,
             }
     }
@@ -178,6 +178,11 @@ impl RunRecord {
     /// What clients experienced.
     pub fn clients(&self) -> ClientOutcome {
         self.clients.as_deref().copied().unwrap_or_default()
+    }
+
+    /// Whether most requests failed for a while, and when.
+    pub fn collapse(&self) -> Collapse {
+        self.clients().collapse.unwrap_or_default()
     }
 
     /// The measured time in months of 30 days.

@@ -7,7 +7,10 @@ impl Scenario {
     /// A text that is equal for two scenarios if and only if they have the same traffic. `None` if the traffic depends on
     /// verdicts.
     pub(crate) fn traffic_key(&self) -> Option<String> {
-        if self.topology_properties().reacts_to_verdicts || self.restart_policy().is_some() {
+        if self.topology_properties().reacts_to_verdicts
+            || self.restart_policy().is_some()
+            || self.load().is_some()
+        {
             return None;
         }
         let without_detection = Scenario {

@@ -28,6 +28,8 @@ pub(crate) struct TopologyModel {
     pub probe_timeout: Option<Span>,
     /// Whether the time between probes depends on how they fail.
     pub has_irregular_probes: bool,
+    /// Whether a probe also succeeds if only the machine of a crashed process answers.
+    pub only_pings: bool,
     /// A heartbeat that takes longer can end the connection.
     pub longest_delay: Option<Span>,
     /// The interval after a probe that has failed, if it has one of its own.
@@ -54,6 +56,7 @@ impl TopologyModel {
             has_single_observer: false,
             probe_timeout: None,
             has_irregular_probes: false,
+            only_pings: false,
             longest_delay: None,
             retry_interval: None,
             announced_interval: None,

@@ -39,7 +39,7 @@ crate::table! {
         pub connect_within: Option<Span> = optional().above(0).or("part of `probe_timeout`"),
         /// The interval after a probe that has failed. Only with `schedule = "fixed-delay"`.
         retry_interval: Option<Span> = optional().above(0).or("`interval`"),
-        /// Which part of a node replies. The host also replies for a paused process, and the application may hang.
+        /// Which part of a node replies. The machine also replies for a crashed process, the host for a paused one, and the process for an application that hangs.
         answered_by: ProbeDepth = default(ProbeDepth::Process),
         /// How a node says that it leaves: in its replies, or at once in a message of its own.
         leave_by: Option<LeaveBy> = optional().or("`\"reply\"` if the process or the application replies"),
@@ -54,6 +54,8 @@ crate::table! {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum ProbeDepth {
+    /// The kernel, which answers a ping even if the process is gone.
+    Machine,
     /// The kernel, which accepts a connection even if the process is paused.
     Host,
     /// A thread of the process that does nothing else. It replies even if the application hangs.
@@ -66,7 +68,7 @@ impl ProbeDepth {
     /// The kernel cannot say in its reply that a node leaves.
     fn usual_leave(self) -> LeaveBy {
         match self {
-            ProbeDepth::Host => LeaveBy::Message,
+            ProbeDepth::Machine | ProbeDepth::Host => LeaveBy::Message,
             ProbeDepth::Process | ProbeDepth::Application => LeaveBy::Reply,
         }
     }
@@ -315,14 +317,18 @@ impl Topology for Pull {
 
     fn properties(&self, cluster: Cluster) -> Properties {
         const REQUEST: usize = 0;
+        let of_monitors = self.monitors.properties(cluster, &self.heartbeat_schedule);
         Properties {
             polls_subjects: true,
             leave_takes: Some(Span::ZERO),
             // With a fixed delay, each further probe would start a second series.
             probes_on_demand: self.heartbeat_schedule.schedule == IntervalMode::FixedRate,
-            host_message: (self.answered_by == ProbeDepth::Host).then_some(REQUEST),
+            host_message: matches!(self.answered_by, ProbeDepth::Machine | ProbeDepth::Host)
+                .then_some(REQUEST),
+            // The fast path takes each refusal for a failed probe.
+            has_exchanges: of_monitors.has_exchanges && self.answered_by != ProbeDepth::Machine,
             application_message: (self.answered_by == ProbeDepth::Application).then_some(REQUEST),
-            ..self.monitors.properties(cluster, &self.heartbeat_schedule)
+            ..of_monitors
         }
     }
 
@@ -460,7 +466,12 @@ impl Topology for Pull {
     ) {
         let (Message::ProbeRequest, Some(prober)) = (message, state) else { return };
         let now = context.now();
-        self.fail_probe(prober, context, to, (requested_at, now));
+        if self.answered_by != ProbeDepth::Machine {
+            self.fail_probe(prober, context, to, (requested_at, now));
+        } else if self.complete_probe(prober, context, to, requested_at) {
+            // Only a machine that is up can refuse.
+            context.reply_received(to, requested_at, now);
+        }
     }
 
     fn on_connected(&self, state: &mut State, context: &mut impl Context<Self>, to: NodeId) {
@@ -532,6 +543,7 @@ impl Predictable for Pull {
             has_single_observer: self.monitors.active_count() == 1 && !self.monitors.are_watched(),
             probe_timeout: Some(longer_timeout),
             has_irregular_probes: self.has_irregular_probes(),
+            only_pings: self.answered_by == ProbeDepth::Machine,
             retry_interval: self.retry_interval,
             next_heartbeat_waits_for: WaitsFor::Reply(longer_timeout),
             traffic: Some(self.traffic_pattern(cluster)),

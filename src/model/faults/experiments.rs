@@ -1,8 +1,9 @@
-//! The crashes and hangs of an experiment that hbsim plans itself.
+//! The faults of an experiment that hbsim plans itself.
 
-use super::{Crash, FaultConfig, FaultSchedule, FaultTiming, Hang, Target};
+use super::{Crash, FaultConfig, FaultSchedule, FaultTiming, Hang, Pause, Target};
 use crate::base::units::range::MinMax;
 use crate::base::units::time::Span;
+use crate::engine::protocol::cluster::NodeId;
 
 /// What observers should detect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -13,6 +14,12 @@ pub(crate) enum Failure {
 }
 
 impl FaultConfig {
+    /// A pause of one member that starts within this range.
+    pub(crate) fn single_pause(member: NodeId, start: MinMax<Span>, length: Span) -> FaultConfig {
+        let timing = FaultTiming::within(start, None, length);
+        FaultConfig::Pause(Pause::of_process(FaultSchedule { nodes: Target::member(member), timing }))
+    }
+
     /// A failure that lasts for `length`. Each of the nodes has its own time within `first`, and a new one after `every`.
     pub(crate) fn repeated_failure(
         failure: Failure,
@@ -21,7 +28,7 @@ impl FaultConfig {
         every: Span,
         length: Span,
     ) -> FaultConfig {
-        let schedule = FaultSchedule { nodes, timing: FaultTiming::repeated(first, every, length) };
+        let schedule = FaultSchedule { nodes, timing: FaultTiming::within(first, Some(every), length) };
         match failure {
             Failure::Crash => FaultConfig::Crash(Crash::of_machine(schedule)),
             Failure::Hang => FaultConfig::Hang(Hang { schedule }),
