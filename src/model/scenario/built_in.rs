@@ -118,6 +118,8 @@ const SUBJECTS: &[Subject] = &[
         scenarios: built_in![
             "clients/hung-node",
             "clients/restart-loop",
+            "clients/rolling-restart",
+            "clients/cascade",
             "clients/circuit-breaker",
             "clients/paused-lease-holder",
             "clients/fencing",
@@ -197,6 +199,7 @@ pub(crate) const SWEEPS: &[BuiltIn] = built_in![
     "sweeps/loss",
     "sweeps/pauses",
     "sweeps/failed-requests",
+    "sweeps/layers",
     "sweeps/phi-threshold",
     "sweeps/detectors",
     "sweeps/cluster-size",
