@@ -2,6 +2,7 @@
 
 mod agreement;
 mod clients;
+mod deployments;
 mod groups;
 mod predictions;
 
@@ -167,6 +168,7 @@ impl Experiment<'_> {
         let (nodes, kind) = match fault.split_once('-') {
             Some(("observer", kind)) => (self.preset.observer.as_str(), kind),
             Some(("half", kind)) => (groups::HALF, kind),
+            Some(("rolling", kind)) => ("all", kind),
             Some((all, kind)) => (all, kind),
             None => (if self.has_leader() { "leader" } else { "n0" }, fault.as_str()),
         };
@@ -175,6 +177,8 @@ impl Experiment<'_> {
                 format!("kind='crash', nodes='{nodes}', connections='refused', for='{length_s}s'")
             }
             "kill" => format!("kind='crash', nodes='{nodes}', connections='refused'"),
+            "leave" if *length_s > 0.0 => format!("kind='leave', nodes='{nodes}', for='{length_s}s'"),
+            "leave" | "join" => format!("kind='{kind}', nodes='{nodes}'"),
             "outage" if *length_s == 0.0 => format!("kind='crash', nodes='{nodes}'"),
             "outage" | "split" => format!("kind='partition', isolate='{nodes}', for='{length_s}s'"),
             "pause" => format!("kind='pause', nodes='{nodes}', for='{length_s}s'"),
@@ -194,7 +198,9 @@ impl Experiment<'_> {
             false => (warmup_s + 1.0, warmup_s + 8.0),
         };
         let first = self.samples.first();
-        let observed = if self.length_s == 0.0 {
+        let observed = if self.is_deployment() {
+            deployments::LONGEST_S
+        } else if self.length_s == 0.0 {
             let detection = first.and_then(|sample| sample.dead_s).unwrap_or(LONGEST_DETECTION_S);
             2.0 * detection.ceil() + 3.0 * aftermath_s
         } else if self.fault.starts_with("observer")
@@ -234,6 +240,7 @@ impl Experiment<'_> {
     fn comparisons(&self) -> Vec<Comparison> {
         let runs = self.simulate();
         match self.length_s {
+            _ if self.is_deployment() => self.deployment(&runs),
             0.0 => self.detection_times(&runs),
             _ if self.is_split() => vec![self.healing(&runs)],
             _ => self.false_positives(&runs),

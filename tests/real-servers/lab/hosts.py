@@ -90,6 +90,7 @@ class Host:
         number = next(self.numbers)
         self.name, self.address = f"h{number}", f"10.9.0.{number}"
         self.folder = FOLDER / self.name
+        self.namespace = f"--net=/run/netns/{self.name}"  # for nsenter
         self.folder.mkdir()
         self.process: subprocess.Popen[bytes] | None = None
         shell(f"""
@@ -111,7 +112,7 @@ class Host:
         """Starts a process in the folder of the host, and passes on each line that it prints."""
         reader, writer = os.pipe()
         self.process = subprocess.Popen(
-            ["nsenter", f"--net=/run/netns/{self.name}", *shlex.split(command)],
+            ["nsenter", self.namespace, *shlex.split(command)],
             cwd=self.folder,
             stdin=subprocess.DEVNULL,
             stdout=writer,

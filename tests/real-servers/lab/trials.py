@@ -18,7 +18,7 @@ from time import sleep
 
 from lab.hosts import Host
 
-COLUMNS = ["version", "setting", "fault", "length_s", "dead_s", "first_s", "all_s", "other_s", "stall_s"]
+COLUMNS = ["version", "setting", "fault", "length_s", "dead_s", "first_s", "all_s", "other_s", "stall_s", "failed"]
 # Faults of several pauses in a row, and the seconds between two of them.
 GAPS = {"pauses1": 0.001, "pauses20": 0.02, "pauses200": 0.2, "turns20": 0.02}
 EXACT_GAP = 0.02
@@ -74,7 +74,7 @@ class Fault:
 
     @property
     def target(self) -> str:
-        """`node`, `observer`, `quarter`, `half` or `all`."""
+        """`node`, `observer`, `quarter`, `half`, `all` or `rolling`."""
         return self.name.rpartition("-")[0] or "node"
 
     @property
@@ -128,8 +128,11 @@ class Recorder:
 
     def add(self, preset: str, start: float, sample: dict[str, str | float | None]) -> None:
         stall = max((length for time, length in self.stalls if time >= start), default=0)
-        with (self.folder / f"{preset}.csv").open("a") as file:
-            writer = csv.DictWriter(file, COLUMNS, lineterminator="\n")
+        path = self.folder / f"{preset}.csv"
+        # Only the systems that have clients have a column for them.
+        columns = path.read_text().partition("\n")[0].split(",") if path.exists() else COLUMNS
+        with path.open("a") as file:
+            writer = csv.DictWriter(file, columns, lineterminator="\n")
             if not file.tell():
                 writer.writeheader()
             writer.writerow({"version": self.version, **sample, "stall_s": round(stall, 2)})
@@ -141,6 +144,7 @@ class Experiment:
     preset: str
     setting: str
     lines: list[str]
+    values: list[str]  # as for --set
     faults: Iterator[Fault]
     copies: int
     affects_one_node: bool
@@ -149,6 +153,15 @@ class Experiment:
     def number(self, name: str) -> float:
         """The value of a setting in the lines."""
         return float(re.findall(rf"{name}\D+(\d+)", "\n".join(self.lines))[0])
+
+    def value(self, key: str) -> float | None:
+        """The number that the simulation has for a key, if the setting names it."""
+        found = re.search(rf"{key}='?([\d.]+)", " ".join(self.values))
+        return float(found[1]) if found else None
+
+    def add(self, fault: Fault, start: float, columns: dict[str, float | None]) -> None:
+        row = {"setting": self.setting, "fault": fault.name, "length_s": f"{fault.length:g}", **columns}
+        self.recorder.add(self.preset, start, row)
 
     def program(self, name: str, *settings: str) -> str:
         """The command for a script in `programs/`."""
@@ -190,9 +203,7 @@ class Experiment:
         await asyncio.sleep(aftermath if fault.length else 0)
         await until(trial.is_over)
         for sample in trial.samples:
-            times = {column: verdicts.first_after(start) for column, verdicts in sample.items()}
-            row = {"setting": self.setting, "fault": fault.name, "length_s": f"{fault.length:g}", **times}
-            self.recorder.add(self.preset, start, row)
+            self.add(fault, start, {column: verdicts.first_after(start) for column, verdicts in sample.items()})
 
 
 def experiments_of(preset: str, only: re.Pattern[str], recorder: Recorder) -> Iterator[Experiment]:
@@ -203,5 +214,5 @@ def experiments_of(preset: str, only: re.Pattern[str], recorder: Recorder) -> It
         for affects_one_node in (True, False):
             if chosen := [fault for fault in faults if (fault.target not in ("observer", "all")) == affects_one_node]:
                 copies = setting.get("copies", 1) if affects_one_node else 1
-                lines = setting.get("lines", [])
-                yield Experiment(preset, name, lines, itertools.cycle(chosen), copies, affects_one_node, recorder)
+                lines, values, cycle = setting.get("lines", []), setting.get("set", []), itertools.cycle(chosen)
+                yield Experiment(preset, name, lines, values, cycle, copies, affects_one_node, recorder)

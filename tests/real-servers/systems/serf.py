@@ -1,21 +1,26 @@
 """16 Serf agents, which use memberlist with its defaults for a LAN."""
 
+import asyncio
+import itertools
 import random
 import re
+from collections import defaultdict
 from functools import partial
+from time import monotonic as now
 
 from lab.hosts import Host
 from lab.packages import Packages
 from lab.trials import GAPS, Experiment, Fault, Trial, Verdicts, until, wait_between
 
 PACKAGES = Packages("Serf", "dpkg-query --show serf", debian="serf")
+AGENTS = 16
 GROUP_SIZES = {"node": 1, "quarter": 4, "half": 8}
 RECONNECT_S = 30
 
 
 class Cluster:
     def __init__(self) -> None:
-        self.hosts = [Host() for _ in range(16)]
+        self.hosts = [Host() for _ in range(AGENTS)]
         self.dead = {host.name: Verdicts() for host in self.hosts}
         self.suspected = {host.name: Verdicts() for host in self.hosts}
         self.victim = self.hosts[0]
@@ -74,8 +79,58 @@ class Cluster:
         return Trial(group, samples, others)
 
 
+class Deployment:
+    """One agent after the other leaves with `serf leave`, and a new one joins in its place through one member.
+
+    Times count from the moment at which the agent itself logs the event. Before that, `serf leave` spreads its intent.
+    """
+
+    def __init__(self, experiment: Experiment) -> None:
+        self.experiment, self.hosts = experiment, [Host() for _ in range(AGENTS)]
+        self.names: dict[Host, str] = {}
+        self.numbers = itertools.count()
+        # By event and name: when each host has logged it.
+        self.logged: dict[tuple[str, str], dict[Host, float]] = defaultdict(dict)
+
+    def on_line(self, observer: Host, line: str) -> None:
+        if event := re.search(r"EventMember(Join|Leave): (\S+)", line):
+            self.logged[event[1].lower(), event[2]].setdefault(observer, now())
+
+    def start(self, host: Host) -> None:
+        running = [other for other in self.hosts if other.is_running()]
+        join = f"-retry-join={random.choice(running).address} -retry-interval=1s" if running else ""
+        self.names[host] = f"{host.name}-{next(self.numbers)}"
+        host.start(f"serf agent -node={self.names[host]} -bind={host.address} {join}", partial(self.on_line, host))
+
+    async def record(self, event: str, host: Host) -> None:
+        times = self.logged[event, self.names[host]]
+        await until(lambda: len(times) == AGENTS)
+        delays = [round(time - times[host], 3) for other, time in times.items() if other != host]
+        self.experiment.add(Fault(event, 0), times[host], {"dead_s": min(delays), "all_s": max(delays)})
+        await wait_between(3, 4)  # The gossip calms down.
+
+    async def measure(self) -> None:
+        for host in self.hosts:
+            self.start(host)
+            await wait_between(0.5, 1.5)
+        await wait_between(8, 12)
+        while now() < self.experiment.recorder.end:
+            host = random.choice(self.hosts)
+            leave = await asyncio.create_subprocess_exec(
+                "nsenter", host.namespace, "serf", "leave", stdout=asyncio.subprocess.DEVNULL
+            )
+            await self.record("leave", host)
+            await leave.wait()
+            await until(lambda host=host: not host.is_running())
+            self.start(host)
+            await self.record("join", host)
+
+
 async def measure(experiment: Experiment) -> None:
-    await experiment.in_parallel(lambda: experiment.repeat(Cluster().prepare, aftermath=6))
+    if experiment.setting == "planned":
+        await experiment.in_parallel(lambda: Deployment(experiment).measure())
+    else:
+        await experiment.in_parallel(lambda: experiment.repeat(Cluster().prepare, aftermath=6))
 
 
 PRESETS = {"memberlist-lan": measure}

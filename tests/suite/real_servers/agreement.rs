@@ -3,6 +3,9 @@
 /// Real servers need time to react and to write their log.
 const SLACK_S: f64 = 0.05;
 const SLACK_SHARE: f64 = 0.02;
+/// Failed requests may differ by this share. Where hbsim has none, a request that was in flight can still fail.
+const REQUESTS_TOLERANCE: f64 = 0.2;
+const SLACK_REQUESTS: f64 = 0.05;
 /// A count is plausible if one at least as extreme has this probability.
 const PLAUSIBLE: f64 = 0.001;
 
@@ -19,6 +22,8 @@ pub(super) enum Measured {
     Tail(Vec<f64>),
     /// The trials with a false positive, and all trials.
     Share(usize, usize),
+    /// The failed requests of each trial.
+    Requests(Vec<f64>),
 }
 
 /// A mean, a p99 or a share.
@@ -49,7 +54,7 @@ impl Estimate {
 impl Measured {
     pub(super) fn value(&self) -> f64 {
         match self {
-            Measured::Mean(times) => Estimate::mean(times).value,
+            Measured::Mean(values) | Measured::Requests(values) => Estimate::mean(values).value,
             Measured::Tail(times) => Estimate::p99(times).value,
             Measured::Share(count, trials) => *count as f64 / *trials as f64,
         }
@@ -68,6 +73,10 @@ impl Measured {
                 let later = times.iter().filter(|time| **time > simulated.value + SLACK_S).count();
                 at_least(later, times.len(), 0.01) >= PLAUSIBLE
             }
+            Measured::Requests(_) => {
+                (self.value() - simulated.value).abs()
+                    <= (REQUESTS_TOLERANCE * self.value()).max(SLACK_REQUESTS)
+            }
             &Measured::Share(count, trials) => {
                 at_least(count, trials, simulated.value + SLACK_SHARE) >= PLAUSIBLE
                     && at_least(trials - count, trials, 1.0 - simulated.value + SLACK_SHARE) >= PLAUSIBLE
@@ -81,6 +90,7 @@ impl Measured {
         match self {
             Measured::Mean(_) => self.value() <= INSTANT_S,
             Measured::Tail(_) => false,
+            Measured::Requests(_) => self.value() <= SLACK_REQUESTS,
             Measured::Share(..) => {
                 both.iter().all(|share| *share <= NEARLY_NEVER)
                     || both.iter().all(|share| *share >= 1.0 - NEARLY_NEVER)

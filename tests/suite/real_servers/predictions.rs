@@ -5,7 +5,7 @@ use std::fmt::{self, Write as _};
 use std::fs;
 
 use super::agreement::Estimate;
-use super::{Comparison, Experiment, file, presets, read_rows, samples_of};
+use super::{Comparison, Experiment, Setting, file, presets, read_rows, samples_of};
 use crate::golden;
 use crate::program::project;
 
@@ -58,12 +58,15 @@ impl Scores {
     }
 }
 
-/// `SNAPSHOTS=overwrite` adds the predictions for a new system. A recommendation is a promise, and needs none.
+/// `SNAPSHOTS=overwrite` adds the predictions for a new system or setting. A recommendation is a promise, and needs none.
 #[test]
-fn a_system_without_samples_has_predictions() {
+fn a_setting_without_samples_has_predictions() {
     let (stored, mut table) = (stored(), fs::read_to_string(file(FILE)).expect("it exists"));
-    for (name, preset) in presets().iter().filter(|(name, _)| samples_of(name).is_empty()) {
-        for (setting, values) in preset.settings.iter().filter(|(_, values)| values.tune.is_none()) {
+    for (name, preset) in &presets() {
+        let measured = Vec::from_iter(samples_of(name).into_iter().map(|sample| sample.setting));
+        let is_new =
+            |(setting, values): &(&String, &Setting)| values.tune.is_none() && !measured.contains(setting);
+        for (setting, values) in preset.settings.iter().filter(is_new) {
             for text in &values.faults {
                 let (fault, length) = text.split_once(' ').unwrap_or((text, "0"));
                 let (setting, fault, length_s) =
