@@ -110,7 +110,8 @@ impl RunCost {
             messages: heartbeat_messages * copies.sent,
             events: heartbeats * (cost.events + handshake_events + cost.messages * (copies.arriving - 1.0))
                 + detector_cost.deadline_checks
-                + fault_changes,
+                + fault_changes
+                + members * scenario.clients.map_or(0.0, |clients| clients.backlog_steps(scenario.duration)),
             fast_path_saving: fast_path_saving(scenario, cost.messages),
             network_seconds: heartbeat_messages * copies.sent * copies.seconds_per_copy(),
             detector_seconds: detector_cost.seconds,

@@ -20,7 +20,7 @@ pub(super) use clients::FAILED_PER_MONTH;
 pub(super) use tables::OVERVIEW_ROWS;
 
 /// The metrics that are shown of each alternative.
-const MAIN_METRICS: [Metric; 29] = [
+const MAIN_METRICS: [Metric; 31] = [
     Metric::FollowedNodes,
     Metric::Detected,
     Metric::Undetected,
@@ -39,6 +39,8 @@ const MAIN_METRICS: [Metric; 29] = [
     BUSIEST_BYTES.metric,
     Metric::QueueWaitMean,
     Metric::RepeatedRestarts,
+    Metric::LeaveMean,
+    Metric::JoinMean,
     Metric::CollapsedRuns,
     Metric::UnrecoveredRuns,
     Metric::Failovers,
@@ -218,7 +220,7 @@ impl Alternatives<'_> {
             (!overloaded.is_empty()).then(|| format!("A node is overloaded ({}).", self.names(&overloaded)));
         let stuck = warning(Metric::StuckDown, "Living nodes stay marked down");
         let collapsed = warning(Metric::CollapsedRuns, "The cluster collapses");
-        let unrecovered = warning(Metric::UnrecoveredRuns, "It does not always recover");
+        let unrecovered = warning(Metric::UnrecoveredRuns, "That can last until the end of the run");
         let problems = [collapsed, unrecovered, overloaded, stuck]
             .into_iter()
             .flatten()

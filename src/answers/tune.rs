@@ -19,6 +19,7 @@ use crate::model::scenario::Scenario;
 use table::{comparison, rate_text, times_of};
 
 const HOW_TO_ADD_GOALS: &str = "For advice, add --detect 30s, --survive 10s or --false-positives 1/month.";
+const RESTART_LOOP: &str = "Warning: a node that is restarted is killed again before it is back. Give it more time to start, as with a longer initial delay.";
 /// A rate in other conditions needs a reason if it differs by this factor.
 const LARGE_DIFFERENCE: f64 = 10.0;
 
@@ -75,7 +76,11 @@ fn answer(tuning: &Tuning) -> String {
         Advice::Keep if !scenario.ignored_settings().is_empty() => {
             format!("Your settings meet {all_goals} {conditions}, as far as they are simulated.")
         }
-        Advice::Keep if chosen.setting.known_problems().is_empty() => {
+        Advice::Keep
+            if chosen.setting.known_problems().is_empty()
+                && tuning.cascade.is_none()
+                && !chosen.detection.has_restart_loop =>
+        {
             format!("Keep your settings. They meet {all_goals} {conditions}.")
         }
         Advice::Keep => format!("Your settings meet {all_goals} {conditions}."),
@@ -99,6 +104,7 @@ fn answer(tuning: &Tuning) -> String {
         }
     }];
     sentences.extend(tuning.cascade.map(cascade_warning));
+    sentences.extend(chosen.detection.has_restart_loop.then(|| RESTART_LOOP.to_owned()));
     if tuning.is_cut_short {
         sentences.push("The search ended early to save time; with fewer nodes, it tries more.".to_owned());
     }

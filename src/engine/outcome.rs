@@ -136,6 +136,8 @@ pub(crate) struct Scorer {
     absent: BTreeSet<NodeId>,
     /// Those whose application has not finished its start.
     starting: BTreeSet<NodeId>,
+    /// Those for whose start an observer has waited in vain, until an action kills them.
+    too_slow: BTreeSet<NodeId>,
     /// Those that have joined but are still marked down, and since when.
     joining: BTreeMap<NodeId, Time>,
     /// Set if the run keeps it.
@@ -186,6 +188,7 @@ impl Scorer {
             false_verdicts: BTreeMap::new(),
             absent: BTreeSet::new(),
             starting: BTreeSet::new(),
+            too_slow: BTreeSet::new(),
             joining: BTreeMap::new(),
             history: None,
             followed: Rc::default(),

@@ -439,9 +439,9 @@ impl Scenario {
 
 /// The topology must know this, but faults can only be read after it.
 fn has_leaves(document: &Document) -> bool {
-    let is_leave = |fault: &Value| matches!(fault.get(&["kind".to_owned()]).map(|kind| &kind.kind), Some(ValueKind::Text(kind)) if kind == "leave");
+    let is_planned = |fault: &Value| matches!(fault.get(&["kind".to_owned()]).map(|kind| &kind.kind), Some(ValueKind::Text(kind)) if kind == "leave" || kind == "join");
     let faults = document.root().get(&["faults".to_owned()]).map(|faults| &faults.kind);
-    matches!(faults, Some(ValueKind::List(faults)) if faults.iter().any(is_leave))
+    matches!(faults, Some(ValueKind::List(faults)) if faults.iter().any(is_planned))
 }
 
 fn read_actions_and_clients(

@@ -43,7 +43,7 @@ pub(crate) struct TopologyReadContext<'a> {
     pub members: Option<u32>,
     /// The name and the members of each region. Empty if the scenario has no regions.
     pub regions: &'a [(String, Range<u32>)],
-    /// Whether nodes leave as planned. Otherwise results have no columns for the messages of that.
+    /// Whether nodes leave or join as planned. Otherwise a topology spends no time on that, and has no messages for it.
     pub has_leaves: bool,
 }
 

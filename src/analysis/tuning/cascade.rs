@@ -69,7 +69,7 @@ impl CascadeRisk {
             let outcome = &record.outcome;
             risk.cascades +=
                 u32::from(outcome.false_positives > 1 && outcome.wrong_opinions.iter().any(is_next));
-            risk.lasting_collapses += u32::from(record.collapse().is_final);
+            risk.lasting_collapses += u32::from(outcome.false_positives > 0 && record.collapse().is_final);
         }
         Ok(risk)
     }

@@ -41,6 +41,8 @@ pub(crate) struct Detection {
     pub undetected: f64,
     /// The mean time until requests succeed again, if there are clients. It is infinite if they never do.
     pub failover: Option<f64>,
+    /// Whether most restarts hit a node that was not back yet.
+    pub has_restart_loop: bool,
     /// The estimated CPU time that it took, in seconds.
     pub cost: f64,
 }
@@ -193,6 +195,17 @@ impl Detection {
             .first()
             .and_then(|run| run.clients.as_ref())
             .map(|_| Estimates::of(records).value(Metric::FailoverMean).unwrap_or(f64::INFINITY));
-        Detection { failure, time: estimate.into(), crashes: all.len(), undetected, failover, cost: 0.0 }
+        let [repeated, restarts] = [Metric::RepeatedRestarts, Metric::Restarts]
+            .map(|metric| records.iter().map(|run| metric.total_in(run)).sum::<f64>());
+        let has_restart_loop = 2.0 * repeated > restarts;
+        Detection {
+            failure,
+            time: estimate.into(),
+            crashes: all.len(),
+            undetected,
+            failover,
+            has_restart_loop,
+            cost: 0.0,
+        }
     }
 }

@@ -17,6 +17,10 @@ const FAILED_PER_RUN: Criterion =
     Criterion { metric: Metric::FailedRequests, label: "failed requests per run", format: request_count };
 const FAILOVER: Criterion =
     Criterion { metric: Metric::FailoverMean, label: "mean failover time", format: short_duration };
+const LEAVE: Criterion =
+    Criterion { metric: Metric::LeaveMean, label: "mean time of a leave", format: short_duration };
+const JOIN: Criterion =
+    Criterion { metric: Metric::JoinMean, label: "mean time of a join", format: short_duration };
 
 impl Alternatives<'_> {
     fn all_have(&self, metric: Metric) -> bool {
@@ -26,6 +30,11 @@ impl Alternatives<'_> {
     /// Whether failed requests are the answer. In runs with chosen faults, they would only reflect that choice.
     pub(in crate::answers) fn is_about_failed_requests(&self) -> bool {
         self.all_have(FAILED_PER_MONTH.metric) && self.all.len() > 1
+    }
+
+    /// Whether requests can pile up, so that more nodes mean less load.
+    pub(in crate::answers) fn have_backlogs(&self) -> bool {
+        self.all_have(Metric::CollapsedRuns)
     }
 
     /// The minimum, and what happens on both sides of it.
@@ -60,7 +69,7 @@ impl Alternatives<'_> {
         sentences
     }
 
-    /// What differs for the clients, if all alternatives have some.
+    /// What differs in deployments and for the clients, if all alternatives have these.
     pub(super) fn client_sentences(&self) -> Vec<String> {
         let warning = |metric, text: &str| {
             let affected = self.matching(|metrics| metrics.has_any(metric));
@@ -70,11 +79,16 @@ impl Alternatives<'_> {
             self.range(criterion, criterion.format)
                 .filter(|_| self.all_have(criterion.metric) && self.varies(criterion))
         };
+        let has_collapse = self.all.iter().any(|one| one.metrics.has_any(Metric::CollapsedRuns));
         let sentences = [
+            range(LEAVE).map(|range| format!("A leave is known on average after {range}.")),
+            range(JOIN).map(|range| format!("A node that joins is marked up after {range}.")),
             warning(Metric::RepeatedRestarts, "Nodes are restarted again before they are back"),
             warning(Metric::ConflictingWrites, "An old leader accepts conflicting writes"),
             range(FAILED_PER_RUN).map(|range| format!("The number of failed requests per run is {range}.")),
-            range(FAILOVER).map(|range| format!("Requests succeed again on average after {range}.")),
+            range(FAILOVER)
+                .filter(|_| !has_collapse)
+                .map(|range| format!("Requests succeed again on average after {range}.")),
         ];
         sentences.into_iter().flatten().collect()
     }

@@ -62,7 +62,8 @@ impl RunReport<'_> {
         let start = with_margin(self.summary.estimate(Metric::CollapseStartMean)?, short_duration);
         let length = short_duration(self.total(Metric::Collapsed) / self.total(Metric::CollapsedRuns));
         let at_least = if self.total(Metric::UnrecoveredRuns) > 0.0 { "at least " } else { "" };
-        Some(format!("most requests fail from {start} on; it lasts {at_least}{length} on average"))
+        let retries = if self.scenario.clients?.retries > 0 { "; retries add to the load" } else { "" };
+        Some(format!("most requests fail from {start} on; it lasts {at_least}{length} on average{retries}"))
     }
 
     fn writes_sentence(&self) -> Option<String> {

@@ -23,7 +23,8 @@ impl<'a> Growth<'a> {
     pub(super) fn of(settings: &'a Alternatives<'a>, keys: &'a [SweptKey<'a>]) -> Option<Growth<'a>> {
         let size = keys.iter().find(|key| key.is_size())?;
         let lines = lines(keys, size);
-        let is_about_size = lines.len() <= OVERVIEW_ROWS && !settings.is_about_failed_requests();
+        let is_about_size =
+            lines.len() <= OVERVIEW_ROWS && !settings.is_about_failed_requests() && !settings.have_backlogs();
         is_about_size.then_some(Growth { settings, keys, size, lines })
     }
 

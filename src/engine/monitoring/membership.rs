@@ -52,6 +52,11 @@ impl<D: Detector> FailureDetector<D> {
         self.returns.expect(subject, Time::NEVER);
     }
 
+    /// A subject should be back, but is down.
+    pub(crate) fn stop_awaiting(&mut self, subject: NodeIndex) {
+        self.returns.0.remove(&subject);
+    }
+
     /// An observer learns of a planned leave. It needs no confirmation, and no limit delays it.
     pub(crate) fn subject_left(&mut self, node_order: &NodeOrder, pair: IndexPair, now: Time) {
         let slot = self.slot(node_order, pair);

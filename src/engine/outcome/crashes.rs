@@ -16,7 +16,7 @@ use crate::engine::protocol::cluster::{NodeId, Pair};
 pub(super) struct OpenCrash {
     /// `declared` is set as soon as it is final.
     record: CrashRecord,
-    kind: FailureKind,
+    pub(super) kind: FailureKind,
     /// Detections up to this time are final.
     final_until: Option<Time>,
     /// Final detections that their observers have forgotten.

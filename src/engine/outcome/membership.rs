@@ -19,6 +19,7 @@ impl Scorer {
     pub(crate) fn absence_started(&mut self, node: NodeId, has_left: bool, now: Time) {
         self.absent.insert(node);
         self.joining.remove(&node);
+        self.too_slow.remove(&node);
         self.open_failure(node, if has_left { FailureKind::Leave } else { FailureKind::NotCounted }, now);
     }
 
@@ -26,6 +27,18 @@ impl Scorer {
         self.absent.remove(&node);
         if self.is_marked_down(node) && now >= self.count_from {
             self.joining.insert(node, now);
+        }
+    }
+
+    /// A node is down when its absence ends. From now on that is a crash, and actions follow its verdict.
+    pub(crate) fn join_failed(&mut self, node: NodeId, observers: &[NodeId], now: Time) {
+        self.joining.remove(&node);
+        if self.open_crashes.get(&node).is_some_and(|open| open.kind != FailureKind::Crash) {
+            self.startup_ended(node, now);
+            self.node_recovered(node, observers, now);
+            self.node_failed(node, now);
+        } else if self.is_marked_down(node) {
+            self.add_verdict(node);
         }
     }
 
@@ -40,9 +53,15 @@ impl Scorer {
         self.record(node, Status::Starting, false, now);
     }
 
+    /// Whether a crash that begins now hits a node that is starting, and is neither planned nor an action.
+    pub(crate) fn crashes_while_starting(&self, node: NodeId) -> bool {
+        self.starting.contains(&node) && !self.absent.contains(&node) && !self.killed.contains_key(&node)
+    }
+
     /// An observer has waited in vain for a node that has started. That is no new verdict, but actions follow it.
     pub(crate) fn start_timed_out(&mut self, node: NodeId) {
         if self.is_marked_down(node) {
+            self.too_slow.insert(node);
             self.add_verdict(node);
         }
     }

@@ -30,7 +30,7 @@ impl Scorer {
 
     /// An action is about to kill a node. That is no crash which observers have to detect.
     pub(crate) fn node_killed(&mut self, node: NodeId, is_repeated: bool, now: Time) {
-        let is_repeated = is_repeated || self.starting.contains(&node);
+        let is_repeated = self.too_slow.remove(&node) || is_repeated || self.starting.contains(&node);
         // The first restart of a loop decides what its reason is. A loop can also begin with a slow start.
         if !is_repeated {
             self.false_verdicts.insert(node, !self.has_failed(node));

@@ -55,7 +55,7 @@ pub enum FaultEffect {
     /// The node says that it leaves, and stops later. It joins again when no such fault is active at the node.
     Leave {
         /// How long it still works.
-        #[serde(rename = "drain_s")]
+        #[serde(skip)]
         drain: Span,
     },
     /// The node is no member yet, and all others know that. It joins as after a leave.

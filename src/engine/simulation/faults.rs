@@ -388,6 +388,9 @@ impl<'a, T: Topology, D: Detector> EventLoop<'a, T, D> {
 
 impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
     fn node_crashed(&mut self, node: NodeId, node_index: NodeIndex, refuses_connections: bool) {
+        if self.detectors[0].scorer.crashes_while_starting(node) {
+            self.fail_after_start(node);
+        }
         let pairs = self.counted_pairs_of(node);
         for detector in &mut self.detectors {
             detector.scorer.node_crashed(node, pairs, self.now);

@@ -3,6 +3,7 @@
 //! A leave ends with a crash, and a start begins with a hang. So the rest of the engine needs no further states of a node.
 //! Only the scorer knows that these two are planned, and does not count them.
 
+use super::restarts::fault_id_of_action;
 use super::state::SimulationState;
 use super::{EventLoop, ScheduledEvent};
 use crate::base::units::time::{Span, Time};
@@ -61,6 +62,16 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
         absence.faults == 1
     }
 
+    /// A node has crashed or begun to hang during its start. That is a failure of its own.
+    pub(super) fn fail_after_start(&mut self, node: NodeId) {
+        let observers = self.observers_of(node);
+        for scorer in self.detectors.iter_mut().map(|detector| &mut detector.scorer) {
+            scorer.startup_ended(node, self.now);
+            scorer.node_recovered(node, &observers, self.now);
+            scorer.node_failed(node, self.now);
+        }
+    }
+
     /// Such a fault ends. Returns whether it was the last.
     pub(super) fn remove_absence(&mut self, node: NodeId) -> bool {
         let absence = self.faults.absences.get_mut(&node).expect("the fault has begun");
@@ -73,6 +84,7 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
     pub(super) fn absence_started(&mut self, node: NodeId, node_index: NodeIndex) {
         let state = &mut self.state;
         let Absence { stops_at, has_left, .. } = state.faults.absences[&node];
+        state.faults.kill_times.remove(&node);
         for detector in &mut state.detectors {
             detector.scorer.absence_started(node, has_left, state.now);
             detector.await_return(node_index);
@@ -89,14 +101,25 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         }
     }
 
-    /// The node joins.
+    /// The node joins, unless a crash keeps it down.
     pub(super) fn absence_ended(&mut self, node: NodeId) {
         // The absence can be shorter than the drain.
         self.stop(node);
         let state = &mut self.state;
         state.faults.absences.remove(&node);
         state.detectors.iter_mut().for_each(|detector| detector.scorer.absence_ended(node, state.now));
+        self.end_fault(fault_id_of_action(node));
         self.end_fault(fault_id_of_stop(node));
+        let state = &mut self.state;
+        let node_index = state.node_order.index_of(node);
+        if !state.node_states[node_index.as_usize()].is_up() {
+            let observers = state.observers_of(node);
+            for detector in &mut state.detectors {
+                detector.stop_awaiting(node_index);
+                detector.scorer.join_failed(node, &observers, state.now);
+            }
+            self.notify_observers();
+        }
     }
 
     /// A new process gets the list of the present members, so it does not wait for those that are away.
@@ -148,6 +171,10 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
             MembershipStep::Ready if has_started && state.node_states[node_index.as_usize()].is_up() => {
                 state.detectors.iter_mut().for_each(|detector| detector.scorer.startup_ended(node, now));
                 self.end_fault(fault_id_of_start(node));
+                if self.state.faults.hangs.get(&node).is_some_and(|hangs| !hangs.is_empty()) {
+                    self.state.fail_after_start(node);
+                    self.notify_observers();
+                }
             }
             MembershipStep::FirstCheck(id) => {
                 let (detectors, node_order, mut scheduler) = state.detectors_and_scheduler();

@@ -1,6 +1,5 @@
 //! Restarts nodes that are declared dead. No other action changes a node, so no other is part of the simulation.
 
-use super::membership::fault_id_of_stop;
 use super::{EventLoop, ScheduledEvent};
 use crate::base::units::time::Span;
 use crate::engine::protocol::cluster::NodeId;
@@ -52,18 +51,22 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
     pub(super) fn handle_restart_step(&mut self, node: NodeId, step: RestartStep) {
         let (setup, now) = (self.state.setup, self.state.now);
         let Some(policy) = &setup.restart else { return };
+        // A leave cancels a restart.
+        let Some(&killed_at) = self.state.faults.kill_times.get(&node) else { return };
         // The steps of an earlier restart have other times.
-        let is_due = |delay: Span| now == self.state.faults.kill_times[&node] + delay;
+        let is_due = |delay: Span| now == killed_at + delay;
+        let is_spared = self.state.detectors[0].is_awaited(self.state.node_order.index_of(node), now);
         match step {
-            RestartStep::Kill => self.kill(node, false),
+            RestartStep::Kill if is_due(Span::ZERO) => self.kill(node, false),
             RestartStep::Start if is_due(policy.takes) => self.end_crashes(node),
             RestartStep::KillAgain
                 if policy.again_after.is_some_and(is_due)
+                    && !is_spared
                     && self.state.detectors[0].scorer.is_marked_down(node) =>
             {
                 self.kill(node, true)
             }
-            RestartStep::Start | RestartStep::KillAgain => (),
+            RestartStep::Kill | RestartStep::Start | RestartStep::KillAgain => (),
         }
     }
 
@@ -71,9 +74,6 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         let (setup, now) = (self.state.setup, self.state.now);
         let Some(policy) = &setup.restart else { return };
         let state = &mut self.state;
-        if state.faults.absences.contains_key(&node) {
-            return; // It has left in the meantime.
-        }
         state.faults.kill_times.insert(node, now);
         state.detectors[0].scorer.node_killed(node, is_repeated, now);
         state.schedule(now + policy.takes, ScheduledEvent::Restart(node, RestartStep::Start));
@@ -86,12 +86,10 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
         }
     }
 
-    /// A restart ends all crashes of the node, such as the one that was its reason. A node that has left stays away.
+    /// A restart ends all crashes of the node, such as the one that was its reason.
     fn end_crashes(&mut self, node: NodeId) {
-        let crashes = self.state.faults.by_id.iter().filter(|(fault_id, (affected, effect))| {
-            *affected == Some(node)
-                && **fault_id != fault_id_of_stop(node)
-                && matches!(effect, FaultEffect::Crash { .. })
+        let crashes = self.state.faults.by_id.iter().filter(|(_, (affected, effect))| {
+            *affected == Some(node) && matches!(effect, FaultEffect::Crash { .. })
         });
         let fault_ids: Vec<u64> = crashes.map(|(fault_id, _)| *fault_id).collect();
         fault_ids.into_iter().for_each(|fault_id| self.end_fault(fault_id));

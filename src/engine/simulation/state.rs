@@ -356,6 +356,10 @@ impl<'a, T: Topology, D: Detector> SimulationState<'a, T, D> {
 
     /// A detector checks the table of an observer.
     pub(super) fn check_table(&mut self, detector_id: DetectorId, observer: NodeIndex) {
+        // The others no longer talk to a node that leaves, so their silence says nothing.
+        if self.faults.absences.contains_key(&self.node_order.node_at(observer)) {
+            return;
+        }
         let now = self.now;
         let (detectors, node_order, mut scheduler) = self.detectors_and_scheduler();
         let check = |indices, time| scheduler.check_deadline(detector_id, indices, Some(time));

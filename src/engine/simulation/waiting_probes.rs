@@ -11,7 +11,7 @@ use crate::base::units::time::{Span, Time};
 use crate::engine::event_log::MessageStep;
 use crate::engine::monitoring::DropReason;
 use crate::engine::node_order::NodeIndex;
-use crate::engine::protocol::{Backlogs, Detector, Load, Topology, Work};
+use crate::engine::protocol::{Backlogs, Detector, Load, PauseScope, Topology, Work};
 
 /// A probe does not wait for less work than this many seconds. Sums of requests are not exact.
 const NEGLIGIBLE: f64 = 1e-3;
@@ -88,13 +88,19 @@ impl<T: Topology, D: Detector> EventLoop<'_, T, D> {
     /// A node has reached its first probe, unless it was paused in the meantime.
     #[cold]
     pub(super) fn answer_waiting_probes(&mut self, node_index: NodeIndex) {
+        let (state, event) = (&mut self.state, ScheduledEvent::BacklogServed(node_index));
+        if state.node_states[node_index.as_usize()].has(NodeFlag::ApplicationPaused) {
+            return state.faults.paused(PauseScope::Application).delay(node_index, event, state.now);
+        } else if state.delay_io(node_index, event) {
+            return;
+        }
         while let Some((work, probes)) = self.state.backlog_of(node_index)
             && let Some(&WaitingProbe { place, arrived, channel, in_flight }) = probes.front()
         {
             let ahead = (place - work.done).min(work.waiting);
             if ahead > NEGLIGIBLE {
                 let turn = self.state.now + Span::from_seconds(ahead);
-                return self.state.schedule(turn, ScheduledEvent::BacklogServed(node_index));
+                return self.state.schedule(turn, event);
             }
             probes.pop_front();
             self.message_reached_host(channel, in_flight, arrived);

@@ -64,6 +64,20 @@ pub(super) fn add(clients: &Clients, history: &History, tally: &mut Tally) {
     tally.outcome.keep_within_requests();
 }
 
+impl Clients {
+    /// How many whole steps their timeout has, and the length of one.
+    fn steps(&self) -> (u64, Span) {
+        let steps = (self.timeout.nanos() / SHORTEST_STEP.nanos()).min(STEPS_PER_TIMEOUT);
+        // The requests of a step arrive in its middle on average.
+        (steps, self.timeout.scaled(1.0 / (steps as f64 + 0.5)).max(SHORTEST_STEP))
+    }
+
+    /// The most steps that backlogs need in a run. One takes about as long for each node as an event.
+    pub(crate) fn backlog_steps(&self, duration: Span) -> f64 {
+        self.backlog.map_or(0.0, |_| duration.seconds() / self.steps().1.seconds())
+    }
+}
+
 impl Load for Clients {
     fn empty_backlogs(&self) -> Box<dyn Backlogs> {
         Box::new(Servers::new(self, Tally::new(0.0, Time::ZERO..Time::ZERO)))
@@ -79,7 +93,7 @@ impl Backlogs for Servers {
 
 impl Servers {
     fn new(clients: &Clients, tally: Tally) -> Servers {
-        let steps_of_patience = (clients.timeout.nanos() / SHORTEST_STEP.nanos()).min(STEPS_PER_TIMEOUT);
+        let (steps_of_patience, step) = clients.steps();
         let attempts = clients.retries.min(clients.members - 1) as usize + 1;
         let mut servers = Servers {
             all: vec![Server::new(attempts); clients.members as usize],
@@ -89,8 +103,7 @@ impl Servers {
             },
             rate: clients.rate.per_second(),
             removal_delay: clients.removal_delay(),
-            // The requests of a step arrive in its middle on average.
-            step: clients.timeout.scaled(1.0 / (steps_of_patience as f64 + 0.5)).max(SHORTEST_STEP),
+            step,
             steps_of_patience,
             now: Time::ZERO,
             followed: 0,

@@ -19,7 +19,7 @@ crate::table! {
         /// How long a client waits for a reply.
         pub(super) timeout: Span = default(Span::SECOND).above(0),
         /// How often it tries again: at another node, or with a leader after each timeout.
-        pub(super) retries: u32 = default(0).at_most(100),
+        pub retries: u32 = default(0).at_most(100),
         /// A circuit breaker for each node.
         pub(super) breaker: Option<Breaker> = optional(),
         /// How long clients need to learn that a node is out of service, or that another one leads.

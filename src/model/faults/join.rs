@@ -34,11 +34,14 @@ impl Join {
 
 impl Fault for Join {
     fn plan(&self, context: &FaultContext) -> Vec<(Time, FaultEvent)> {
-        // A node whose turn comes after the run is away all the time.
+        // A node whose turn comes after the run is away all the time. None joins at the very start, because it would not say so.
         let joins =
             self.timing.occurrences(&self.nodes, &FaultContext { end: Time::AFTER_ANY_RUN, ..*context });
-        let until_join =
-            |join: FaultOccurrence| FaultOccurrence { start: Time::ZERO, end: Some(join.start), ..join };
+        let until_join = |join: FaultOccurrence| FaultOccurrence {
+            start: Time::ZERO,
+            end: Some(join.start.max(Time::ZERO.just_after())),
+            ..join
+        };
         fault_events(joins.into_iter().map(until_join).collect(), &FaultEffect::NotJoined)
     }
 

@@ -203,56 +203,67 @@ impl Gossip {
     /// Takes over all higher counters, and reports their members as alive. The table begins at `offset` in the payload.
     fn merge_table(
         &self,
-        counters: &mut Counters,
+        state: &mut MemberState,
         context: &mut impl Context<Self>,
         table: (PayloadId, usize),
         sent: Time,
     ) {
-        if counters.members() <= SMALL_CHUNK {
-            self.merge_chunks(counters, context, table, sent, &mut [0; SMALL_CHUNK]);
+        if state.counters.members() <= SMALL_CHUNK {
+            self.merge_chunks(state, context, table, sent, &mut [0; SMALL_CHUNK]);
         } else {
-            self.merge_chunks(counters, context, table, sent, &mut [0; CHUNK]);
+            self.merge_chunks(state, context, table, sent, &mut [0; CHUNK]);
         }
     }
 
     /// `marks` has room for one chunk.
     fn merge_chunks(
         &self,
-        counters: &mut Counters,
+        state: &mut MemberState,
         context: &mut impl Context<Self>,
         (payload_id, offset): (PayloadId, usize),
         sent: Time,
         marks: &mut [u16],
     ) {
         let (me, mut first) = (my_entry(context), 0);
-        while first < counters.members() {
-            let length = marks.len().min(counters.members() - first);
+        while first < state.counters.members() {
+            let length = marks.len().min(state.counters.members() - first);
             let newer = &mut marks[..length];
-            counters.merge(&context.payload(payload_id)[offset..], first, newer);
+            state.counters.merge(&context.payload(payload_id)[offset..], first, newer);
             // After a restart, the others know a higher counter of this member. It continues from there.
             if let Some(mine) = me.and_then(|me| newer.get_mut(me.checked_sub(first)?)) {
                 *mine = 0;
             }
             if self.has_leaves {
-                report_leaves(counters, context, (first, newer), sent);
+                self.follow_leaves(state, context, (first, newer), sent);
             }
             context.heartbeats_received(first as u32, newer, sent);
             first += length;
         }
     }
-}
 
-/// Reports the members whose new counter says that they have left, and removes their marks.
-fn report_leaves(
-    counters: &Counters,
-    context: &mut impl Context<Gossip>,
-    (first, newer): (usize, &mut [u16]),
-    sent: Time,
-) {
-    for (entry, mark) in (first..).zip(newer) {
-        if *mark != 0 && counters.get(entry) & LEFT != 0 {
-            *mark = 0;
-            context.subject_left(context.followed().member_at(entry), sent);
+    /// Reports the members whose new counter says that they have left, and removes their marks.
+    fn follow_leaves(
+        &self,
+        state: &mut MemberState,
+        context: &mut impl Context<Self>,
+        (first, newer): (usize, &mut [u16]),
+        sent: Time,
+    ) {
+        for (entry, mark) in (first..).zip(newer).filter(|(_, mark)| **mark != 0) {
+            let (member, has_left) =
+                (context.followed().member_at(entry), state.counters.get(entry) & LEFT != 0);
+            self.set_away(state, member, has_left);
+            if has_left {
+                *mark = 0;
+                context.subject_left(member, sent);
+            }
+        }
+    }
+
+    /// Members that are away as planned are no partners. If all dead ones are avoided, their verdicts see to that.
+    fn set_away(&self, state: &mut MemberState, member: NodeId, is_away: bool) {
+        if self.avoid == ExcludedPartners::Nobody {
+            state.partners.set_excluded(member, is_away);
         }
     }
 }
@@ -363,23 +374,27 @@ impl Topology for Gossip {
         sent: Time,
         message: Message,
     ) {
-        let counters = &mut state.counters;
         match message {
-            Message::Digest(theirs) => digests::reply_to_digest(counters, context, from, theirs),
+            Message::Digest(theirs) => digests::reply_to_digest(&mut state.counters, context, from, theirs),
             Message::DigestReply(_, payload_id) => {
-                let offset = counters.members();
-                self.merge_table(counters, context, (payload_id, offset), sent);
-                digests::send_wanted_entries(counters, context, from, payload_id);
+                let offset = state.counters.members();
+                self.merge_table(state, context, (payload_id, offset), sent);
+                digests::send_wanted_entries(&state.counters, context, from, payload_id);
             }
             Message::Table(payload_id)
             | Message::TableExchange(payload_id)
-            | Message::Delta(_, payload_id) => self.merge_table(counters, context, (payload_id, 0), sent),
+            | Message::Delta(_, payload_id) => self.merge_table(state, context, (payload_id, 0), sent),
             Message::TableRequest => {}
         }
         if let Message::TableExchange(_) | Message::TableRequest = message {
-            let table = Message::Table(context.store_payload(counters.words()));
+            let table = Message::Table(context.store_payload(state.counters.words()));
             context.send(from, table);
         }
+    }
+
+    fn begin_without(&self, state: &mut MemberState, context: &mut impl Context<Self>, member: NodeId) {
+        self.set_away(state, member, true);
+        context.subject_left(member, Time::ZERO);
     }
 
     /// It does not wait for its next round, because it may stop before.

@@ -416,7 +416,8 @@ impl Topology for Pull {
             }
             (Message::ProbeRequest, _) => context.send(from, Message::ProbeReply(sent)),
             (Message::LastReply(requested_at), Some(prober)) => {
-                if self.complete_probe(prober, context, from, requested_at) {
+                let is_in_time = self.complete_probe(prober, context, from, requested_at);
+                if is_in_time {
                     context.subject_left(from, sent);
                 }
             }

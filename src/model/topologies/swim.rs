@@ -86,6 +86,8 @@ crate::table! {
         #[serde(skip)]
         members: u32 => context.members.unwrap_or(1),
         #[serde(skip)]
+        has_leaves: bool => context.has_leaves,
+        #[serde(skip)]
         shuffle: Shuffle => Shuffle::of(members.max(2) - 1),
     }
     check Swim::check;
@@ -232,7 +234,12 @@ impl Topology for Swim {
             let status = MemberStatus::Alive;
             let alive = Update { member: me, reported_by: me, status, incarnation: state.incarnation };
             self.broadcast(&mut state, context, alive);
-            self.push_pull(&mut state, context);
+            if self.has_leaves {
+                // By then it knows which members are away.
+                context.wake_at(now, Timer::Join);
+            } else {
+                self.push_pull(&mut state, context);
+            }
         }
         state
     }
@@ -270,6 +277,7 @@ impl Topology for Swim {
             Timer::Reconnect => self.reconnect(state, context),
             Timer::RetryConnect(retransmissions) => self.connect(state, context, retransmissions),
             Timer::Gossip => self.gossip(state, context),
+            Timer::Join => self.push_pull(state, context),
             Timer::PushPull => {
                 self.push_pull(state, context);
                 self.schedule_push_pull(state, context, context.now());

@@ -181,10 +181,9 @@ impl Server {
     /// Its work after some seconds in which nothing changes.
     pub(super) fn work_after(&self, seconds: f64, limits: Limits) -> Work {
         let (admitted, served) = self.admitted_and_served(seconds, limits);
-        Work {
-            waiting: (self.backlog + admitted - served) / limits.capacity,
-            done: (self.done + served) / limits.capacity,
-        }
+        // A probe can get through to a node that clients do not reach.
+        let waiting = if self.is_reached { self.backlog + admitted - served } else { 0.0 };
+        Work { waiting: waiting / limits.capacity, done: (self.done + served) / limits.capacity }
     }
 
     /// Lets these seconds pass. Returns the requests that it refuses.

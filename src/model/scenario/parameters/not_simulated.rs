@@ -8,7 +8,7 @@ crate::table! {
     /// Settings of a real system that are accepted, but have no effect.
     pub(crate) struct NotSimulated {
         /// Their names in the documentation of the system.
-        names: Vec<Description> = required("[\"initialDelaySeconds\"]"),
+        names: Vec<Description> = required("[\"downinter\"]"),
         /// What they do, or what to set instead.
         note: Description = required("it only delays the first probe"),
         /// Those of them that the user has set.

@@ -78,7 +78,7 @@ fn settings_are_accepted_as_configurations_write_them() {
         ("akka-cluster", "akka.cluster.failure-detector.threshold=12", "detector.threshold=12.0"),
         ("eureka", "eureka.instance.lease-renewal-interval-in-seconds=10", "topology.interval=10s"),
         ("memberlist-lan", "SuspicionMult=6", "topology.suspicion_mult=6"),
-        ("kubernetes-liveness", "livenessProbe.initialDelaySeconds=30", ""),
+        ("kubernetes-liveness", "livenessProbe.initialDelaySeconds=30", "verdict.initial_delay=30s"),
         ("consul-check", "failures_before_critical=0", ""),
     ] {
         let resolved = |sets| read(system, sets).expect(sets).to_resolved_toml();

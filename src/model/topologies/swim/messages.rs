@@ -95,6 +95,8 @@ pub(crate) enum Timer {
     Gossip,
     /// The full state is exchanged with a random member.
     PushPull,
+    /// The same for the first time.
+    Join,
     /// A connection to a random dead member may be opened.
     Reconnect,
     /// That connection may still not be open, after this many retransmissions.

@@ -12,6 +12,7 @@ const N3: NodeId = NodeId(3);
 /// The defaults of memberlist, but with aligned phases and without push-pull.
 fn config(members: u32) -> Swim {
     Swim {
+        has_leaves: false,
         heartbeat_schedule: HeartbeatSchedule::aligned(Span::SECOND),
         probe_timeout: Span::from_millis(500),
         indirect_probes: 3,
