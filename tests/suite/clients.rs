@@ -8,7 +8,7 @@ use crate::golden;
 use crate::program::{hbsim, hbsim_ok, shows};
 
 /// scenario, changes, and for some columns the known value of one run
-type Row = (&'static str, &'static [&'static str], &'static [(&'static str, f64)]);
+pub(crate) type Row = (&'static str, &'static [&'static str], &'static [(&'static str, f64)]);
 
 const RUNS: f64 = 400.0;
 const DEEP: &str = "topology.answered_by=application";
@@ -17,7 +17,7 @@ const NO_FENCE: &str = "actions={fail_over={after='1s'}}";
 const CUT_OFF_LEADER: &str = "faults=[{kind='partition',isolate='leader',at='1m',for='30s'}]";
 
 /// Each known value holds within 2 %. The standard error of the mean is below 0.7 % in all rows.
-fn compare(rows: &[Row]) {
+pub(crate) fn compare(rows: &[Row]) {
     let mut wrong = Vec::new();
     for (scenario, changes, known) in rows {
         let runs = RUNS.to_string();
@@ -561,6 +561,8 @@ fn why_and_warnings_name_shallow_checks_actions_and_unsafe_leases() {
     for (command, expected) in [
         ("why hung-node", "Only a deep check finds it"),
         ("why restart-loop", "must wait, because n0 hangs"),
+        ("run kubernetes-liveness --set cluster.startup=2m --set initialDelaySeconds=60", "A restart loop"),
+        ("tune restart-loop --set conditions={name='none'}", "is killed again before it is back"),
         ("why fencing", "Then an action killed n0."),
         ("trace fencing", "\"by_action\":true"),
         ("check paused-lease-holder --set topology.renew_deadline=1m", "there can be two leaders"),

@@ -1,12 +1,14 @@
 //! Tests of the program and its documents. Each module tests one promise to users.
 
 mod bad_input;
+mod cascades;
 mod causes;
 mod clients;
 mod command_line;
 #[cfg(unix)]
 mod contributing;
 mod csv_table;
+mod deployments;
 mod determinism;
 #[cfg(unix)]
 mod documents;

@@ -155,7 +155,24 @@ const SETTINGS: &[&str] = &[
     "clients.<async_replication|fencing_tokens> = true",
 ];
 
+/// Deployments and load. Few topologies accept them, so they are tried more often than other settings.
+const OF_OPERATIONS: &[&str] = &[
+    "faults = [{ LEAVE }]",
+    "faults = [{ kind = 'join', nodes = NODES, at = <'0s'|'30s'|{ between = ['1s', '2m'] }><|, stagger = '9s'> }]",
+    "faults = [{ FAULT, stagger = <'500ms'|'13s'> }]",
+    "cluster.startup = <'300ms'|'4s'|'20s'>",
+    "verdict.initial_delay = <'1s'|'15s'>",
+    "topology.<leave_by = 'reply'|leave_by = 'message'|leave_by = 'message'|answered_by = 'machine'>",
+    "clients = { rate = '100/s', capacity = <'26/s'|'40/s'|'60/s'>, backlog = <0|20|5000><|, retries = 2> }\
+     <|\ntopology.answered_by = 'application'|\ntopology.answered_by = 'application'>",
+];
+const CHANCE_OF_OPERATIONS: f64 = 0.2;
+
 const WORDS: &[(&str, &[&str])] = &[
+    (
+        "LEAVE",
+        &["kind = 'leave', nodes = NODES<|, drain = '50ms'|, drain = '3s'><||, stagger = '11s'>, TIMING"],
+    ),
     (
         "FAULT",
         &[
@@ -247,6 +264,7 @@ const CHANCE_FOR_LONG_TERM: f64 = 0.3;
 const MAX_LASTING_FAULTS: u32 = 3;
 /// The lower streams choose other detectors.
 const LONG_TERM_STREAM: u64 = 1000;
+const OPERATIONS_STREAM: u64 = 1001;
 
 /// How likely a setting is tried. Some scenarios are nearly plain, so that rare features do not hide the common ones.
 const CHANCES: [f64; 3] = [0.08, 0.2, 0.35];
@@ -277,6 +295,7 @@ impl Generated {
         for _ in 0..=choices.0.below(MAX_FAULTS) {
             generated.try_to_add(choices.table("faults = [{ FAULT }]"));
         }
+        Choices::new(seed, OPERATIONS_STREAM).add_some(&mut generated, OF_OPERATIONS, CHANCE_OF_OPERATIONS);
         generated
     }
 
@@ -293,6 +312,10 @@ impl Generated {
             if !matches!(keys["kind"].as_str(), Some("crash" | "hang")) || keys.get("mtbf").is_some() {
                 generated.try_to_add(fault);
             }
+        }
+        if choices.0.fraction() < CHANCE_OF_OPERATIONS {
+            generated
+                .try_to_add(choices.table_with("faults = [{ LEAVE }]", &[("TIMING", &LASTING_TIMINGS[..1])]));
         }
         generated
     }

@@ -46,6 +46,9 @@ fn check_scenario(generated: &Generated) -> bool {
     assert_metrics_are_in_range(&run);
     assert_no_more_failures_than_requests(&run);
     assert_only_a_majority_commits(generated);
+    assert_leaves_and_joins_are_no_crashes(generated);
+    assert_a_backlog_only_matters_beyond_the_capacity(generated);
+    assert_only_the_ratio_of_rate_and_capacity_matters(generated, &run);
     assert_all_messages_are_counted(generated).is_some()
 }
 
@@ -136,6 +139,57 @@ fn assert_metrics_are_in_range(run: &RunRecord) {
 fn assert_no_more_failures_than_requests(run: &RunRecord) {
     let clients = run.clients();
     assert!(clients.failed_total() <= clients.requests * (1.0 + ROUNDING), "{clients:?}");
+}
+
+fn assert_leaves_and_joins_are_no_crashes(generated: &Generated) {
+    let planned = generated.without_faults(|fault| !matches!(fault["kind"].as_str(), Some("leave" | "join")));
+    if let Some(planned) =
+        planned.changed(&["conditions"], "").filter(|planned| !planned.scenario.faults.is_empty())
+    {
+        assert_eq!(simulate(&planned.scenario).outcome.crashes, []);
+    }
+}
+
+/// The steps of a backlog and the formulas without one are independent calculations.
+fn assert_a_backlog_only_matters_beyond_the_capacity(generated: &Generated) {
+    /// A step is 49 ms long, and each begin or end of a status can be wrong by one.
+    const REQUESTS_OF_STEP: f64 = 4.9;
+    const CLIENTS: &str = "rate = '100/s', capacity = '1000000/s'";
+    let [plain, with_backlog] = ["", ", backlog = 1000000"]
+        .map(|backlog| generated.changed(&["clients"], &format!("clients = {{ {CLIENTS}{backlog} }}")));
+    let Some((plain, with_backlog)) = plain.zip(with_backlog) else { return };
+    // Even a wait of a millisecond can change the run.
+    if with_backlog.scenario.topology_properties().application_message.is_some() {
+        return;
+    }
+    let output = run_in_detail(&plain.scenario, 0, None, &RunControl::default()).expect("nothing stops it");
+    let history = output.history.expect("there are clients");
+    let periods: usize = history.nodes().map(|(_, periods)| periods.len()).sum();
+    let tolerance = REQUESTS_OF_STEP * (periods as f64 / f64::from(plain.scenario.cluster().members) + 1.0);
+    let [expected, found] = [plain, with_backlog].map(|one| simulate(&one.scenario).clients().failed_total());
+    assert!(
+        (expected - found).abs() <= tolerance,
+        "{found} requests fail with a backlog, {expected} without"
+    );
+}
+
+/// Requests are rates, so a run with more of them has the same events.
+fn assert_only_the_ratio_of_rate_and_capacity_matters(generated: &Generated, run: &RunRecord) {
+    /// A power of two changes no rounding.
+    const FACTOR: i64 = 1024;
+    let Some(clients) = generated.table.get("clients").filter(|clients| clients.get("backlog").is_some())
+    else {
+        return;
+    };
+    let [rate, capacity] = ["rate", "capacity"].map(|key| {
+        let per_second = clients[key].as_str().and_then(|rate| rate.strip_suffix("/s")?.parse::<i64>().ok());
+        FACTOR * per_second.expect("a rate")
+    });
+    let backlog = FACTOR * clients["backlog"].as_integer().expect("a number");
+    let keys = format!("clients = {{ rate = '{rate}/s', capacity = '{capacity}/s', backlog = {backlog} }}");
+    let larger = simulate(&generated.changed(&[], &keys).expect("it is as valid").scenario);
+    assert_eq!((larger.digest, larger.collapse()), (run.digest, run.collapse()));
+    assert_eq!(larger.clients().failed_total(), FACTOR as f64 * run.clients().failed_total());
 }
 
 /// While most nodes of an elected leader are down, every write fails. And no two leaders commit writes at once.

@@ -44,7 +44,12 @@ struct Work {
 
 fn compare_exact_shortcuts(seeds: Range<u64>) {
     let results = for_each_scenario(seeds, Generated::new, |generated| {
-        let output = compare_both_ways(&generated.scenario, "the fast path");
+        let mut output = compare_both_ways(&generated.scenario, "the fast path");
+        // A slow start turns the fast path off, but the rest of the scenario should be tried with it.
+        if generated.text().contains("startup") {
+            let without = generated.changed(&["cluster.startup"], "").expect("nothing needs it");
+            output = compare_both_ways(&without.scenario, "the fast path");
+        }
         let (counted_messages, wrong_opinions) =
             (output.counted_messages, output.outcome.wrong_opinions_total());
         let work = Work { counted_messages, shared_runs: compare_shared_traffic(generated), wrong_opinions };

@@ -1,0 +1,95 @@
+//! Requests that wait, and probes that wait behind them. All answers are derived by hand.
+//!
+//! In `cascade`, three nodes get 90 requests/s each and can serve 100. Without one of them, the others get 135. So their wait
+//! grows by 0.35 s each second, and exceeds the timeout of 1 s after 2.86 s.
+
+use crate::clients::compare;
+use crate::program::{hbsim_ok, shows};
+
+const SHALLOW: &str = "topology.answered_by=process";
+const LONG_TIMEOUT: &str = "topology.probe_timeout=10s";
+const LIMIT: &str = "verdict.limit.rate=1/h";
+/// It is marked down 5 s later.
+const CRASH: &str = "faults=[{kind='crash',nodes='n0',at='1m',connections='refused'}]";
+const TOO_LONG_S: f64 = 1.0 / 0.35;
+
+#[test]
+fn one_pause_takes_down_a_healthy_cluster_unless_it_has_one_of_the_cures() {
+    const RECOVERS: &[(&str, f64)] =
+        &[("collapsed_runs", 1.0), ("unrecovered_runs", 0.0), ("false_positives", 1.0)];
+    compare(&[
+        (
+            "cascade",
+            &[],
+            &[("collapse_start_s_mean", 60.0 + 6.0 + TOO_LONG_S + 1.0), ("unrecovered_runs", 1.0)],
+        ),
+        ("cascade", &[LONG_TIMEOUT], &[("collapsed_runs", 0.0), ("false_positives", 0.0)]),
+        ("cascade", &["cluster.nodes=4"], &[("collapsed_runs", 0.0), ("false_positives", 1.0)]),
+        ("cascade", &[SHALLOW], RECOVERS),
+        ("cascade", &[LIMIT], RECOVERS),
+    ]);
+}
+
+#[test]
+fn a_short_backlog_loses_only_the_excess_and_a_long_one_loses_everything() {
+    const OVERLOAD: &str = "failed_requests_overload";
+    compare(&[
+        (
+            "cascade",
+            &[CRASH, SHALLOW],
+            &[(OVERLOAD, 270.0 * (235.0 - TOO_LONG_S)), ("failed_requests_crash", 450.0)],
+        ),
+        // A wait of 0.5 s is in time for clients and for probes.
+        (
+            "cascade",
+            &[CRASH, "clients.backlog=50"],
+            &[(OVERLOAD, 70.0 * 235.0 - 2.0 * 50.0), ("collapsed_runs", 0.0), ("false_positives", 0.0)],
+        ),
+    ]);
+}
+
+/// Five nodes get 54 requests/s each. Four can serve all 270, but not 540.
+#[test]
+fn retries_add_load() {
+    const FIVE: &str = "cluster.nodes=5";
+    const ALL_PAUSED: &str = "faults=[{kind='pause',nodes='all',at='1m',for='3s'}]";
+    const RETRY: &str = "clients.retries=1";
+    compare(&[
+        // The requests of the crashed node go to the others before it is marked down.
+        ("cascade", &[CRASH, SHALLOW, RETRY], &[("collapse_start_s_mean", 60.0 + TOO_LONG_S + 2.0)]),
+        ("cascade", &[CRASH, FIVE, RETRY], &[("failed_requests", 0.0), ("retried_requests", 54.0 * 5.0)]),
+        // Requests fail from the pause on, until the backlog of 162 has shrunk to 100: 1.35 s after the pause.
+        (
+            "cascade",
+            &[ALL_PAUSED, FIVE, SHALLOW],
+            &[("unrecovered_runs", 0.0), ("failed_requests", 270.0 * (3.0 + 62.0 / 46.0))],
+        ),
+        ("cascade", &[ALL_PAUSED, FIVE, SHALLOW, RETRY], &[("unrecovered_runs", 1.0)]),
+    ]);
+}
+
+#[test]
+fn answers_name_the_collapse_and_tune_warns_of_it() {
+    const WARNING: &str = "one false positive can start a cascade";
+    let without_backlog = "tune cascade --set clients={rate='270/s',capacity='100/s'}";
+    for (command, expected, is_shown) in [
+        ("run cascade", "The cluster collapses at 69.9 s and does not recover (40 of 40 runs).", true),
+        ("run cascade --set topology.answered_by=process", "and recovers after", true),
+        ("run cascade --set cluster.nodes=4", "The cluster does not collapse.", true),
+        ("run rolling-restart", "Planned leaves cost no requests, but", true),
+        ("why cascade --wrong-opinion 2", "Requests had piled up at", true),
+        ("tune cascade", WARNING, true),
+        (without_backlog, "if requests can wait at a node, one false positive", true),
+        ("tune cascade --set cluster.nodes=4", WARNING, false),
+        ("tune cascade --set topology.answered_by=process", WARNING, false),
+        ("tune cascade --set verdict.limit.rate=1/h", WARNING, false),
+        ("sweep cascade --sweep nodes=3,4", "Overload is not simulated", false),
+        ("tune hung-node", WARNING, false),
+    ] {
+        // Sampling the faults of other conditions would take most of the time.
+        let conditions =
+            ["--set", "conditions={name='none'}"].into_iter().filter(|_| command.starts_with("tune"));
+        let text = hbsim_ok(&Vec::from_iter(command.split(' ').chain(conditions))).stdout.replace('\n', " ");
+        assert_eq!(shows(&text, expected), is_shown, "{command}: {text}");
+    }
+}

@@ -1,0 +1,179 @@
+//! Planned leaves, joins and slow starts. All answers are derived by hand.
+
+use std::path::Path;
+
+use hbsim::internals::{Document, RunControl, RunRecord, Scenario, run_alone};
+
+use crate::clients::compare;
+use crate::csv_table::CsvTable;
+use crate::program::hbsim_ok;
+
+/// Each has a timeout of about 6 s.
+const TOPOLOGIES: [&str; 9] = [
+    "kind = 'centralized'",
+    "kind = 'centralized', monitors = 3, quorum = 2",
+    "kind = 'centralized', monitors = 2, redundancy = 'standby'",
+    "kind = 'pull'",
+    "kind = 'pull', answered_by = 'host'",
+    "kind = 'hierarchical'",
+    "kind = 'gossip'",
+    "kind = 'gossip', exchange = 'digests', verdict_by = 'majority'",
+    "kind = 'swim'",
+];
+
+fn simulate(topology: &str, rest: &str) -> RunRecord {
+    let detector =
+        if topology.contains("swim") { "" } else { "detector = { kind = 'timeout', timeout = '6s' }" };
+    let text = format!("duration = '3m'\ncluster.nodes = 8\ntopology = {{ {topology} }}\n{detector}\n{rest}");
+    let document = Document::parse("test", &text).expect("it is TOML");
+    let scenario = Scenario::read(&document, Path::new("")).unwrap_or_else(|error| panic!("{error}"));
+    run_alone(&scenario, 0, &RunControl::default()).expect("nothing stops it")
+}
+
+/// The mean time until a leave is known. It must be neither a crash nor a reason for a wrong opinion or a restart.
+fn time_of_leaves(run: &RunRecord, expected: u64) -> f64 {
+    let (outcome, counts) = (&run.outcome, run.leaves_and_joins());
+    assert_eq!((outcome.crashes.len(), outcome.wrong_opinions_total(), run.restarts().count), (0, 0, 0));
+    assert_eq!([counts.leaves, counts.known.count, counts.joins.count], [expected; 3]);
+    counts.known.seconds_and_count().0 / expected as f64
+}
+
+#[test]
+fn a_leave_is_known_long_before_the_timeout_and_the_node_stays_out_while_it_drains() {
+    let rolling = "clients.rate = '80/s'\nactions = { remove = {}, restart = { takes = '5s' } }\n\
+                   faults = [{ kind = 'leave', nodes = 'all', at = '10s', stagger = '20s', drain = '5s', for = '12s' }]";
+    for topology in TOPOLOGIES {
+        let run = simulate(topology, rolling);
+        assert!(time_of_leaves(&run, 8) < 1.5, "{topology}");
+        assert_eq!(run.clients().failed_total(), 0.0, "{topology}");
+    }
+}
+
+#[test]
+fn if_the_news_of_a_leave_is_lost_only_the_timeout_finds_out() {
+    let lost = "faults = [{ kind = 'degrade', nodes = 'n0', loss = 1.0, at = '1m', for = '1s' }, \
+                { kind = 'leave', nodes = 'n0', at = '1m', for = '1m' }]";
+    for topology in TOPOLOGIES {
+        assert!((4.0..10.0).contains(&time_of_leaves(&simulate(topology, lost), 1)), "{topology}");
+    }
+}
+
+#[test]
+fn nobody_waits_for_a_node_that_has_not_joined() {
+    let growth =
+        "clients.rate = '80/s'\nfaults = [{ kind = 'join', nodes = 'n4..n7', at = '1m', stagger = '50s' }]";
+    for topology in TOPOLOGIES {
+        let run = simulate(topology, growth);
+        let counts = run.leaves_and_joins();
+        assert_eq!((counts.leaves, counts.joins.count), (0, 3), "{topology}: n7 comes after the end");
+        assert_eq!((run.outcome.crashes.len(), run.outcome.false_suspicions_total()), (0, 0), "{topology}");
+        assert_eq!(run.clients().failed_total(), 0.0, "{topology}");
+    }
+}
+
+#[test]
+fn a_small_cluster_that_will_grow_does_not_gossip_with_its_future_members() {
+    for topology in ["kind = 'gossip', fanout = 1", "kind = 'swim'"] {
+        let run =
+            simulate(topology, "faults = [{ kind = 'join', nodes = 'n2..n7', at = '0s', stagger = '10m' }]");
+        assert_eq!(run.traffic.lost.iter().sum::<u64>(), 0, "{topology}");
+        assert_eq!(run.leaves_and_joins().joins.count, 1, "{topology}");
+    }
+}
+
+#[test]
+fn a_failure_near_a_leave_counts_and_leads_to_a_restart() {
+    const LEAVE: &str = "{ kind = 'leave', nodes = 'n0', at = '60s', for = '20s' }";
+    // The fault, and the crashes, restarts and joins. The node starts from 80 s to 90 s.
+    for (fault, expected) in [
+        ("kind = 'crash', at = '45s'", [1, 1, 0]),
+        ("kind = 'crash', at = '70s'", [1, 1, 0]),
+        ("kind = 'crash', at = '70s', for = '5s'", [0, 0, 1]),
+        ("kind = 'crash', at = '85s'", [1, 1, 1]),
+        ("kind = 'hang', at = '85s'", [1, 0, 1]),
+    ] {
+        let rest = format!(
+            "cluster.startup = '10s'\nactions.restart = {{ after = '30s', takes = '5s' }}\n\
+             faults = [{LEAVE}, {{ nodes = 'n0', {fault} }}]"
+        );
+        let run = simulate("kind = 'centralized'", &rest);
+        let found =
+            [run.outcome.crashes.len() as u64, run.restarts().count, run.leaves_and_joins().joins.count];
+        assert_eq!(found, expected, "{fault}");
+    }
+}
+
+/// Each of five nodes gets 20 requests/s. A node that stops without a word is marked down after 1 + 2 × 2 = 5 s.
+#[test]
+fn a_rolling_restart_costs_the_requests_until_clients_know_of_each_stop() {
+    const SHALLOW: &str = "topology.answered_by=process";
+    const OF_LEAVES: &str = "failed_requests_deployment";
+    compare(&[
+        (
+            "rolling-restart",
+            &[],
+            &[
+                (OF_LEAVES, 0.0),
+                ("failed_requests", 500.0),
+                ("leaves", 5.0),
+                ("crashes", 5.0),
+                ("false_positives", 0.0),
+            ],
+        ),
+        ("rolling-restart", &["faults.0.drain=0s"], &[(OF_LEAVES, 500.0), ("leave_s_mean", 5.0)]),
+        (
+            "rolling-restart",
+            &["faults.0.drain=1s", "topology.leave_by=message", "clients.learn_after=3s"],
+            &[(OF_LEAVES, 5.0 * 20.0 * 2.0), ("leave_s_mean", 0.001)],
+        ),
+        // A node is in service 1 s after its process starts, and works 9 s later. That happens ten times.
+        ("rolling-restart", &[SHALLOW], &[(OF_LEAVES, 10.0 * 20.0 * 9.0)]),
+        (
+            "rolling-restart",
+            &[SHALLOW, "verdict.initial_delay=10s"],
+            &[(OF_LEAVES, 0.0), ("join_s_mean", 11.0)],
+        ),
+        // Four nodes serve 80 of 100 requests/s, until the fifth has answered a probe.
+        (
+            "hung-node",
+            &["faults=[{kind='join',nodes='n4',at='2m'}]", "clients.capacity=20/s"],
+            &[("failed_requests_overload", 20.0 * 121.0), ("joins", 1.0)],
+        ),
+    ]);
+}
+
+/// The hung node is killed after 81 s on average, and its process runs 1 s later. Its application needs 40 s. Three probes
+/// fail within 31 s, and each round of the loop takes 30 s, because the probes keep their phase.
+#[test]
+fn a_node_that_starts_too_slowly_for_its_check_is_killed_again_unless_the_check_waits() {
+    const ONCE: &str = "actions.restart={takes='1s'}";
+    const SLOW: &str = "cluster.startup=40s";
+    compare(&[
+        (
+            "restart-loop",
+            &["actions.restart.again_after=1m", "verdict.initial_delay=30s"],
+            &[("restarts", 1.0)],
+        ),
+        ("restart-loop", &[ONCE, SLOW], &[("restarts", 17.8), ("unfinished_failovers", 1.0)]),
+        (
+            "restart-loop",
+            &[ONCE, SLOW, "verdict.initial_delay=30s"],
+            &[("restarts", 1.0), ("failover_s_mean", 26.0 + 1.0 + 40.0), ("false_positives", 0.0)],
+        ),
+    ]);
+}
+
+/// The first probe comes after 1 s on average, and the third 4 s later. Unless it is refused, it fails after 1 s.
+#[test]
+fn each_layer_of_checks_finds_one_more_kind_of_failure() {
+    let table = hbsim_ok(&["sweep", "layers", "--format", "csv", "--replications", "200"]).stdout;
+    let (rows, never) = (CsvTable::parse(&table), f64::INFINITY);
+    // A dead machine, a crashed process and a hang; each with a check of the machine, the process and the service.
+    let known = [6.0, 6.0, 6.0, never, 5.0, 5.0, never, never, 6.0];
+    let found: Vec<f64> = rows.rows().map(|row| row.number("detection_s_mean").unwrap_or(never)).collect();
+    assert!(found.len() == known.len(), "{table}");
+    assert!(
+        found.iter().zip(known).all(|(found, known)| *found == known || (found - known).abs() < 0.05),
+        "{table}"
+    );
+}
