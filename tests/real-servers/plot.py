@@ -14,6 +14,7 @@ STYLES = [("true", "agrees", "o", "#0072b2"), ("false", "differs", "X", "#d55e00
 
 rows = list(csv.DictReader((HERE / "comparison.csv").read_text().splitlines()))
 rows = [row for row in rows if not row["experiment"].startswith("corosync")]  # It has no preset.
+rows = [row for row in rows if row["metric"] != "failed requests"]
 figure, (times, shares) = pyplot.subplots(1, 2, figsize=(9, 4.5), layout="constrained")
 times.set(title="Time to detect or to heal (mean or p99)", xscale="log", yscale="log", xlim=SECONDS, ylim=SECONDS)
 shares.set(title="Trials with a false positive")

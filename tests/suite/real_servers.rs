@@ -414,9 +414,11 @@ fn own_scenario_agrees_with_its_samples() {
 #[test]
 fn the_servers_were_started_with_the_lines_that_hbsim_prints() {
     for (name, preset) in presets() {
-        for Setting { set, lines, .. } in
+        for Setting { mut set, lines, .. } in
             preset.settings.into_values().filter(|setting| setting.lines.is_some())
         {
+            // These are for the fault of the experiment.
+            set.retain(|change| !change.starts_with("faults."));
             let mut printed = scenario(&name, &set).lines_to_paste();
             printed.retain(|line| !line.starts_with('#'));
             assert_eq!(Some(printed), lines, "{name}");

@@ -93,8 +93,9 @@ class Deployment:
         self.logged: dict[tuple[str, str], dict[Host, float]] = defaultdict(dict)
 
     def on_line(self, observer: Host, line: str) -> None:
-        if event := re.search(r"EventMember(Join|Leave): (\S+)", line):
-            self.logged[event[1].lower(), event[2]].setdefault(observer, now())
+        # An agent that has missed the intent takes the leave for a failure, but learns of it all the same.
+        if event := re.search(r"EventMember(Join|Leave|Failed): (\S+)", line):
+            self.logged["join" if event[1] == "Join" else "leave", event[2]].setdefault(observer, now())
 
     def start(self, host: Host) -> None:
         running = [other for other in self.hosts if other.is_running()]
