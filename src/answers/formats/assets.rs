@@ -14,7 +14,7 @@ pub(super) struct Asset {
 /// The style sheet.
 pub(super) const STYLE: Asset = Asset {
     text: include_str!("assets/page.css"),
-    checksum: "ExqR037NWu1ScWvLG1GnG38fhDAUZL+najOu3R3KwWA=",
+    checksum: "sxzMuB1om9qIPiWBKUuJGcOuTeapVTfwLydoFskJRq0=",
     licence: "",
 };
 
@@ -44,7 +44,7 @@ pub(super) const SCRIPTS: [Asset; 3] = [
             include_str!("assets/draw.js"),
             include_str!("assets/page.js"),
         ),
-        checksum: "EJolkz+tgXH0hC8ijB4r7g7vTtwyoclk+9SiBe/s72Y=",
+        checksum: "JvjERccy5eesg9EJu+OorsrYy464MH+VzJhX25PM0lI=",
         licence: "",
     },
 ];

@@ -89,10 +89,10 @@ function drawCurves({x, y, curves, vertical_lines: lines}, width) {
   };
 }
 
-/** Each curve has its own colour and, if there are several, its own symbol. */
+/** Each curve has its own colour and, if there are several, its own symbol. The essay chooses the colours itself. */
 function curveStyles(curves) {
   const mark = (number) => (curves.length > 1 ? symbol(number) : null);
-  return curves.map((_, number) => ({stroke: colour(number), width: 2.4, mark: mark(number), number}));
+  return curves.map((curve, number) => ({stroke: curve.colour ?? colour(number), width: 2.4, mark: mark(number), number}));
 }
 
 function curveMarks(curve, style, shift) {
@@ -115,7 +115,7 @@ function curveMarks(curve, style, shift) {
       Plot.dot(few, {
         x: "0",
         y: "1",
-        ...dotStyle(style.number, {r: 4}),
+        ...dotStyle(style.number, {r: 4, fill: style.stroke}),
       }),
     );
   else if (count <= 14 && !curve.stepped) marks.push(Plot.dot(curve.points, {x: "0", y: "1", r: 4, fill: style.stroke}));

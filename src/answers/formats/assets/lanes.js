@@ -10,6 +10,13 @@ const CONDITIONS = {
 };
 const DEAD = "declared dead";
 const SUSPECTED = "suspected";
+/** It has a colour, a pattern and a symbol of its own, because the difference from a right verdict is the whole subject. */
+const FALSE_POSITIVE = {
+  name: "declared dead while alive",
+  colour: "var(--false-positive)",
+  symbol: "diamond2",
+  fill: () => pattern("false-positive", FALSE_POSITIVE.colour, 3),
+};
 /** The height of the bar for the condition of a node. */
 const CONDITION_HEIGHT = 16;
 /** The height of the bar for an opinion. */
@@ -62,7 +69,7 @@ function drawLanes({x, lanes, from, until}, width) {
         lane,
         y1: opinion.dead ? y1 : y1 + 3,
         y2: opinion.dead ? y1 + OPINION_HEIGHT : y1 + OPINION_HEIGHT - 3,
-        fill: opinion.dead ? "var(--dead)" : "var(--suspected)",
+        fill: !opinion.dead ? "var(--suspected)" : opinion.wrong ? FALSE_POSITIVE.fill() : "var(--dead)",
       };
     }),
   );
@@ -101,14 +108,16 @@ function drawLanes({x, lanes, from, until}, width) {
       ),
       // The narrow bar of a leader lies on top of its faults.
       bars(d3.sort(states, (state) => state.y1), {minWidth: 2.5, stroke: "var(--paper)"}),
-      bars(
-        opinions.filter((opinion) => !opinion.wrong),
-        {minWidth: 2},
-      ),
-      bars(
-        opinions.filter((opinion) => opinion.wrong),
-        {minWidth: 3, stroke: "var(--ink)", strokeWidth: 0.9},
-      ),
+      bars(opinions, {minWidth: 2}),
+      Plot.dot(opinions.filter(isFalsePositive), {
+        x: "shownFrom",
+        y: (opinion) => (opinion.y1 + opinion.y2) / 2,
+        symbol: FALSE_POSITIVE.symbol,
+        r: 5.5,
+        fill: FALSE_POSITIVE.colour,
+        stroke: "var(--paper)",
+        strokeWidth: 1,
+      }),
       Plot.text(
         opinions.filter((opinion) => opinion.isFirstInRow),
         {
@@ -116,7 +125,7 @@ function drawLanes({x, lanes, from, until}, width) {
           y: (opinion) => (opinion.y1 + opinion.y2) / 2,
           text: (opinion) => `by ${shorten(opinion.observer, 60, 11)}`,
           textAnchor: "end",
-          dx: -4,
+          dx: -9,
           fontSize: 11,
           fill: "var(--muted)",
           stroke: "var(--paper)",
@@ -126,6 +135,10 @@ function drawLanes({x, lanes, from, until}, width) {
       tooltips(lanePoints(states, opinions, x, xScale)),
     ]),
   };
+}
+
+function isFalsePositive({dead, wrong}) {
+  return dead && wrong;
 }
 
 /** Draws bars. Each is at least `minWidth` pixels wide, so that short ones are visible. */
@@ -197,8 +210,8 @@ function lanesLegend(states, opinions, lanes) {
     if (states.some((state) => state.condition === condition)) entries.push([areaSample(fill()), name]);
   }
   if (opinions.some((opinion) => !opinion.dead)) entries.push([areaSample("var(--suspected)", {height: 3}), SUSPECTED]);
-  if (opinions.some((opinion) => opinion.dead)) entries.push([areaSample("var(--dead)", {height: 6}), DEAD]);
-  if (opinions.some((opinion) => opinion.wrong))
-    entries.push([areaSample("none", {height: 6, stroke: "var(--ink)"}), "outlined: the node was alive"]);
+  if (opinions.some(({dead, wrong}) => dead && !wrong)) entries.push([areaSample("var(--dead)", {height: 6}), DEAD]);
+  if (opinions.some(isFalsePositive))
+    entries.push([sample(14, symbolSample(FALSE_POSITIVE.symbol, FALSE_POSITIVE.colour)), FALSE_POSITIVE.name]);
   return legend(entries);
 }

@@ -110,6 +110,7 @@ function symbolSample(symbolName, fill, at = 7, {hollow = false, size = 44} = {}
       square: d3.symbolSquare,
       triangle: d3.symbolTriangle,
       diamond: d3.symbolDiamond,
+      diamond2: d3.symbolDiamond2,
       cross: d3.symbolCross,
       star: d3.symbolStar,
       wye: d3.symbolWye,
