@@ -2,6 +2,7 @@
 
 mod data;
 mod table;
+mod trade_off;
 
 pub(crate) use data::write_tuning;
 
@@ -49,7 +50,10 @@ pub(crate) fn tuning_report(tuning: &Tuning) -> Report {
         answer: answer(tuning),
         setup: format!("Scenario {} with {nodes}.{evidence}", scenario.name),
         overview,
-        details: vec![Section::new("Causes of false positives", chart(tuning).map(Block::Chart))],
+        details: vec![
+            Section::new("The trade-off", trade_off::chart(tuning).map(Block::Chart)),
+            Section::new("Causes of false positives", chart(tuning).map(Block::Chart)),
+        ],
         // The playground has fields for the goals, and shows no footer.
         footer: Vec::from_iter((tuning.goals.count() == 0).then(|| HOW_TO_ADD_GOALS.to_owned())),
         warnings: Some(Vec::from_iter(scenario.notes_on_ignored_settings()))

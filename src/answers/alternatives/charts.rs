@@ -59,7 +59,7 @@ impl Alternatives<'_> {
         Some(Chart {
             title: "Faster detection costs more false positives".to_owned(),
             summary: format!("No other {} was better in both than {}.", self.noun, self.names(&best)),
-            drawing: Drawing::Points { x: self.axis(DETECTION), y: self.axis(criterion), points },
+            drawing: Drawing::Points { x: self.axis(DETECTION), y: self.axis(criterion), points, goal: None },
         })
     }
 

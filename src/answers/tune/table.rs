@@ -196,10 +196,10 @@ fn detection_cell(goals: &Goals, candidate: &Candidate, has_limit: bool) -> Stri
 }
 
 /// A rate in the unit of the goal: `0.25/month`.
-pub(super) fn rate_text(Tuning { goals, scenario, .. }: &Tuning, rate: f64) -> String {
+pub(super) fn rate_text(tuning @ Tuning { goals, scenario, .. }: &Tuning, rate: f64) -> String {
     let (goal, basis) = (goals.rate_or_default(), RateBasis::of(scenario));
     if basis == RateBasis::Estimated {
-        if rate < basis.lowest_per_day() * goal.unit_factor(scenario.cluster().members) / SECONDS_PER_DAY {
+        if rate < lowest_rate(tuning) {
             return format!("< 1 in {} years", basis.longest_years());
         }
         // A rate below the goal must not seem to miss it.
@@ -215,6 +215,12 @@ pub(super) fn rate_text(Tuning { goals, scenario, .. }: &Tuning, rate: f64) -> S
         true => format!("< {}/{}", format_number(negligible), goal.unit()),
         false => format!("{}/{}", format_number(rounded), goal.unit()),
     }
+}
+
+/// The lowest rate that is claimed, in the unit of the goal.
+pub(super) fn lowest_rate(Tuning { goals, scenario, .. }: &Tuning) -> f64 {
+    let unit_factor = goals.rate_or_default().unit_factor(scenario.cluster().members);
+    RateBasis::of(scenario).lowest_per_day() * unit_factor / SECONDS_PER_DAY
 }
 
 /// The same as for the detection time.
