@@ -17,12 +17,14 @@ const EMBEDDED_PAGE: &str = include_str!(concat!(env!("OUT_DIR"), "/playground.h
 const SIGNATURE: &str = "<meta name=\"generator\" content=\"hbsim playground\"";
 /// The page opens the link that follows this text.
 const START_LINK: &str = "<meta name=\"start\" content=\"";
+/// Where the page is published. It is empty until `Cargo.toml` has a `homepage`.
+const PUBLISHED_PAGE: &str = env!("CARGO_PKG_HOMEPAGE");
 /// JavaScript rounds larger numbers.
 const MAX_SEED: u64 = 999_999_999_999_999;
 
 #[derive(Debug, Args)]
 pub(super) struct PlayArguments {
-    /// A scenario file or the name of a built-in scenario [default: the first lesson]
+    /// A scenario file or the name of a built-in scenario [default: the essay]
     scenario: Option<String>,
     #[command(flatten)]
     overrides: Overrides,
@@ -40,7 +42,11 @@ pub(super) fn play(arguments: &PlayArguments) -> Result<Status, Error> {
                 .with_help("name one: hbsim play first --nodes 6"));
         }
     };
-    let page = read_page()?.replacen(START_LINK, &format!("{START_LINK}{link}"), 1);
+    let Some(page) = read_page()? else {
+        let address = published_address(PUBLISHED_PAGE, &link).filter(|_| arguments.out.is_none());
+        return print(format_args!("{}\n", address.ok_or_else(no_page)?));
+    };
+    let page = page.replacen(START_LINK, &format!("{START_LINK}{}", link.replace('&', "&amp;")), 1);
     let write = |path: &Path| output_target(path, SIGNATURE, "use --out with another name")?(&page);
     if let Some(path) = &arguments.out {
         return write(path);
@@ -54,18 +60,24 @@ pub(super) fn play(arguments: &PlayArguments) -> Result<Status, Error> {
 }
 
 /// The page that `HBSIM_PLAYGROUND` names, or else the embedded one.
-fn read_page() -> Result<String, Error> {
+fn read_page() -> Result<Option<String>, Error> {
     let page = match env::var_os("HBSIM_PLAYGROUND").filter(|path| !path.is_empty()).map(PathBuf::from) {
         Some(path) => fs::read_to_string(&path).map_err(|error| file_error("read", &path, &error))?,
         None => EMBEDDED_PAGE.to_owned(),
     };
-    if page.contains(SIGNATURE) {
-        return Ok(page);
-    }
-    Err(Error::system(
+    Ok(Some(page).filter(|page| page.contains(SIGNATURE)))
+}
+
+fn no_page() -> Error {
+    Error::system(
         "this hbsim has no playground: run packages/web/build in its source folder, and set HBSIM_PLAYGROUND to the \
          page that this writes",
-    ))
+    )
+}
+
+/// The address of a link on the published page. Files can come from logs, so they never enter an address.
+fn published_address(page: &str, link: &str) -> Option<String> {
+    (!page.is_empty() && !link.contains("&file=")).then(|| format!("{page}{link}"))
 }
 
 /// The link that opens a scenario in Explore. It contains no character that HTML would have to escape in an attribute,
@@ -100,7 +112,7 @@ fn link_to(input: &ScenarioInput) -> Result<String, Error> {
     link.extend_pairs(input.replications.map(|runs| ("set", format!("replications={runs}"))));
     link.extend_pairs(input.nodes.map(|nodes| ("nodes", nodes.to_string())));
     link.extend_pairs(input.seed.map(|seed| ("seed", seed.to_string())));
-    Ok(format!("#/explore?{}", link.finish().replace('&', "&amp;")))
+    Ok(format!("#/explore?{}", link.finish()))
 }
 
 fn cache_folder() -> Result<PathBuf, Error> {
@@ -114,4 +126,21 @@ fn cache_folder() -> Result<PathBuf, Error> {
         .join("hbsim");
     fs::create_dir_all(&folder).map_err(|error| file_error("create", &folder, &error))?;
     Ok(folder)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::published_address;
+
+    #[test]
+    fn a_published_page_opens_any_link_without_files() {
+        const PAGE: &str = "https://example.org/";
+        for (page, link, address) in [
+            (PAGE, "#/explore?scenario=first", Some("https://example.org/#/explore?scenario=first")),
+            (PAGE, "#/explore?scenario=first&file=ping.log&content=64", None),
+            ("", "#/explore?scenario=first", None),
+        ] {
+            assert_eq!(published_address(page, link).as_deref(), address);
+        }
+    }
 }
