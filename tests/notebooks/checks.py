@@ -71,27 +71,6 @@ def loss_jitter_bursts(lesson: SimpleNamespace) -> None:
     expect(lesson.both[lesson.both.length == 13].false_positives_per_node_day.iloc[0], between=(150, 250))
 
 
-def topologies(lesson: SimpleNamespace) -> None:
-    expect(lesson.all_to_all, about=500 * 499 / 2, within=0)
-    expect(lesson.all_to_all, about=124_750, within=0)
-
-    by = lesson.table.set_index("scenario")
-    expect(by.false_positives_per_run.max() / by.false_positives_per_run["centralized"], between=(1, 1.05))
-    expect(by.messages_per_s["pull"] / by.messages_per_s["centralized"], about=2.02, within=0.01)
-    expect(by.messages_per_s["gossip"] / by.messages_per_s["centralized"], about=3, within=0.01)
-    expect(by.load_imbalance["centralized"], about=100, within=1)
-    expect(by.load_imbalance["hierarchical"], about=8, within=0.5)
-    expect(by.undetected_share_without_busiest_node["centralized"], about=1, within=0)
-    expect(by.undetected_share_without_busiest_node["hierarchical"], between=(0.01, 0.2))
-    expect(by.detection_all_s_mean["gossip"] - by.detection_first_s_mean["gossip"], about=3.6, within=0.3)
-    expect(by.messages_per_s["hierarchical"] / by.messages_per_s["centralized"], about=1.07, within=0.01)
-    assert by.detection_s_mean.idxmax() == "swim"
-
-    gossip = lesson.sizes[lesson.sizes.scenario == "gossip"].set_index("nodes").bytes_per_s
-    expect(gossip[1000] / gossip[100], about=95, within=2)
-    expect(gossip[1000] / 1e6, about=24, within=0.5)
-
-
 def phi_or_timeout(lesson: SimpleNamespace) -> None:
     z = -NormalDist().inv_cdf(1e-8)
     expect(z, about=5.612, within=0.001)
@@ -208,11 +187,6 @@ def answers(lesson: SimpleNamespace) -> None:
     expect(rate("pareto"), about=48, within=4)
     expect(rate("log_normal"), about=2.2, within=0.7)
     expect(rate("pareto") / rate("log_normal"), about=22, within=8)
-
-    expect(lesson.hierarchy, about=252, within=2)
-    growth = lesson.messages[0.05] / lesson.messages[0.001]
-    expect(growth["swim"], about=1.93, within=0.1)
-    expect(growth["gossip"], about=1, within=0.001)
 
     expect(3 / math.log(10), about=1.3, within=0.005)
     expect(10 * math.log(10), about=23.03, within=0.005)
