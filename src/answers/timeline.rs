@@ -48,7 +48,7 @@ impl<'a> Timeline<'a> {
         run: u32,
         outcome: &Outcome,
     ) -> (Vec<NodeId>, EventFilter) {
-        let nodes = shown_nodes::choose(scenario, run, outcome);
+        let nodes = shown_nodes::choose(scenario, run, outcome, shown_nodes::MAX_LANES);
         let filter = shown_nodes::event_filter(scenario, &nodes, outcome);
         (nodes, filter)
     }
@@ -66,7 +66,6 @@ impl<'a> Timeline<'a> {
             .filter(|_| log.omitted > 0)
             .map_or(Time::ZERO + scenario.duration, |last| last.at);
         let histories = NodeHistories::of(
-            scenario,
             log,
             &nodes.iter().copied().collect(),
             TimeRange { from: Time::ZERO, until: end },
@@ -287,7 +286,7 @@ impl<'a> Timeline<'a> {
             fault.value.node == node
                 && matches!(fault.value.condition, NodeCondition::Crashed | NodeCondition::Away)
         });
-        let crashes: Vec<TimeRange> = crashes.map(Lasting::seconds).collect();
+        let crashes: Vec<_> = crashes.map(|crash| (crash.seconds(), crash.value.by_action)).collect();
         let verdicts =
             verdicts.iter().filter(move |_| !each_decides).map(|range| (range.value, range.seconds(), true));
         let opinions = opinions.iter().map(move |range| {
@@ -297,10 +296,15 @@ impl<'a> Timeline<'a> {
             pair.subject == node && *from < window.until && *until > window.from
         });
         shown.map(move |(pair, TimeRange { from, until }, dead)| {
-            let wrong = !crashes.iter().any(|crash| (crash.from..crash.until).contains(&from));
+            let wrong = !crashes.iter().any(|(crash, by_action)| justifies(*crash, *by_action, from));
             OpinionPeriod { observer: self.scenario.node_name(pair.observer), from, until, dead, wrong }
         })
     }
+}
+
+/// Whether a time in which a node is gone makes a verdict right. A restart that the verdict itself has caused does not.
+fn justifies(gone: TimeRange, by_action: bool, verdict: f64) -> bool {
+    (gone.from..gone.until).contains(&verdict) && !(by_action && gone.from == verdict)
 }
 
 /// The subject of the recorded heartbeats, and when the first of its observers counted them.

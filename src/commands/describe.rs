@@ -20,6 +20,9 @@ use crate::model::sweep::Sweep;
 struct Description<'a> {
     engine: u32,
     about: &'a str,
+    notice: &'a str,
+    #[serde(rename = "try")]
+    suggestion: &'a str,
     evidence: &'a str,
     nodes: u32,
     /// The keys that are swept.
@@ -62,6 +65,8 @@ pub(super) fn describe(
     let description = Description {
         engine: ENGINE_REVISION,
         about: &scenario.about,
+        notice: &scenario.notice,
+        suggestion: &scenario.suggestion,
         evidence: &scenario.evidence,
         nodes: scenario.cluster().members,
         swept: plan.axes().iter().map(|axis| axis.path.as_str()).collect(),

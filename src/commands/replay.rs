@@ -32,6 +32,6 @@ pub(super) fn replay(
     Ok(Report {
         command: command_line(&same_run).unwrap_or_default(),
         warnings: scenario.warnings(),
-        ..replay.report(&output.event_log)
+        ..replay.report(&output)
     })
 }

@@ -30,7 +30,28 @@ pub(crate) use config::{Clients, ClientsReadContext};
 pub use outcome::{ClientOutcome, FailureCause};
 use timeline::NodeTimeline;
 
+/// Where clients send their requests.
+#[derive(serde::Serialize)]
+pub(crate) struct Routing {
+    to_leader: bool,
+    /// Whether a standby gets the requests of a node that is marked down.
+    has_standbys: bool,
+    /// The seconds from a verdict until they avoid its node; `None` if they never do.
+    follow_verdicts_after: Option<f64>,
+}
+
 impl Clients {
+    pub(crate) fn routing(&self) -> Routing {
+        Routing {
+            to_leader: self.target == Target::Leader,
+            has_standbys: self.actions.fail_over.is_some(),
+            follow_verdicts_after: self
+                .actions
+                .takeover_delay()
+                .map(|delay| (delay + self.learn_after).seconds()),
+        }
+    }
+
     /// What these clients experience in the `measured` part of a run.
     pub(crate) fn outcome(&self, history: &History, measured: Range<Time>) -> ClientOutcome {
         let members = history.nodes().filter(|(node, _)| node.0 < self.members);

@@ -413,6 +413,20 @@ impl Scenario {
         }
     }
 
+    /// The region of a member or a coordinator, if there are regions.
+    pub(crate) fn region_of(&self, node: NodeId) -> Option<&str> {
+        let (cluster, all) = (self.cluster(), &self.members.regions);
+        match cluster.role(node) {
+            NodeRole::Member => {
+                all.iter().find(|(_, members)| members.contains(&node.0)).map(|(name, _)| name.as_str())
+            }
+            NodeRole::Coordinator => {
+                regions::place_of_coordinator(all, cluster.coordinators, cluster.number(node)).0
+            }
+            NodeRole::Monitor | NodeRole::Global => None,
+        }
+    }
+
     /// The interval of heartbeats or probes.
     pub(crate) fn heartbeat_timing(&self) -> HeartbeatTiming {
         heartbeat_timing_of(&self.topology_model())

@@ -100,3 +100,82 @@ fn a_description_has_the_time_of_all_cells_of_a_sweep() {
     assert!((seconds(&three, "time_s") / seconds(&one, "time_s") - 3.0).abs() < 1e-9);
     assert_eq!(describe(built_in("interval-timeout").set("sweep", "{}"), Vec::new())["swept"], json!([]));
 }
+
+/// The verdicts of all nodes, each with the name of its node and whether it is wrong.
+fn verdicts(recording: &Value) -> Vec<(&str, bool)> {
+    let nodes = list(recording, "nodes").iter();
+    let all = nodes.flat_map(|node| list(node, "verdicts").iter().map(move |verdict| (node, verdict)));
+    all.map(|(node, verdict)| (node["name"].as_str().expect("a name"), verdict["wrong"] == true)).collect()
+}
+
+#[test]
+fn the_wrong_verdicts_are_the_false_positives() {
+    let split = "{kind='partition',isolate='n100..n1099',at='10s',for='20s'}";
+    for (scenario, expected) in [
+        (built_in("game"), 3),
+        // A restart that follows at once does not make its verdict right.
+        (
+            built_in("game")
+                .set("actions.restart.takes", "2s")
+                .set("faults", "[{kind='pause',nodes='n1',at='7s',for='5s'}]"),
+            1,
+        ),
+        (
+            built_in("split-brain")
+                .set("duration", "5m")
+                .set("topology.observers", "4")
+                .set("topology.quorum", "3"),
+            2,
+        ),
+        (
+            built_in("game")
+                .set("cluster.nodes", 5000)
+                .set("network.loss", 0)
+                .set("faults", format!("[{split}]")),
+            1000,
+        ),
+    ] {
+        let recording = replay(scenario).1;
+        let wrong = verdicts(&recording).into_iter().filter(|(_, is_wrong)| *is_wrong).count();
+        assert_eq!((wrong, seconds(&recording["metrics"], "false_positives")), (expected, expected as f64));
+    }
+}
+
+#[test]
+fn a_large_cluster_has_all_its_nodes_and_a_fair_sample_of_its_messages() {
+    for kind in ["centralized", "pull", "gossip"] {
+        let large =
+            built_in("game").set("topology.kind", kind).set("cluster.nodes", 5000).set("duration", "20s");
+        let recording = replay(large.set("detector.timeout", "10s").set("faults", "[]")).1;
+        assert_eq!(list(&recording, "nodes").iter().filter(|node| node["role"] == "member").count(), 5000);
+        let estimate = list(&recording, "messages").len() as f64 / seconds(&recording, "message_share");
+        let ratio = estimate / seconds(&recording["metrics"], "messages_sent");
+        // The messages of the detailed nodes come on top of the sample.
+        assert!((0.9..1.25).contains(&ratio), "{kind}: {ratio}");
+        assert_eq!(recording["has_fixed_links"], kind != "gossip");
+    }
+}
+
+#[test]
+fn a_coordinator_has_the_region_of_the_nodes_that_it_hears() {
+    let recording = replay(built_in("hierarchical").set("topology.coordinators", 2)).1;
+    let region_of = |name: &Value| {
+        &list(&recording, "nodes").iter().find(|node| node["name"] == *name).expect("it is listed")["region"]
+    };
+    assert_eq!(region_of(&json!("c-europe-1")), "europe");
+    assert!(!list(&recording, "heartbeats").is_empty());
+    for heartbeat in list(&recording, "heartbeats") {
+        assert_eq!(region_of(&heartbeat["observer"]), region_of(&heartbeat["subject"]));
+    }
+}
+
+/// Two of three nodes get 135 requests a second and serve 100, so their wait grows by 0.35 s each second.
+#[test]
+fn the_wait_in_a_backlog_grows_with_the_excess_of_requests() {
+    let recording = answer(&Request::Replay { scenario: built_in("cascade"), window: Some([60.0, 70.0]) }).1;
+    let [paused, other] = [0, 1].map(|number| &list(&recording, "nodes")[number]);
+    let (waits, removed) = (list(other, "waits"), seconds(&list(paused, "verdicts")[0], "from"));
+    let (first, last) =
+        (waits[0].as_f64().expect("a wait"), waits[waits.len() - 1].as_f64().expect("a wait"));
+    assert!(first == 0.0 && (last - 0.35 * (70.0 - removed)).abs() < 0.02, "{first} s, then {last} s");
+}

@@ -8,10 +8,8 @@ use crate::base::units::numbers::format_number;
 use crate::base::units::range::TimeRange;
 use crate::base::units::time::Time;
 use crate::engine::event_log::{ActiveFault, Event, OpinionChange, Period, RecordedEvents};
-use crate::engine::network::partitions::Partitions;
-use crate::engine::protocol::cluster::{Cluster, NodeId, Pair};
+use crate::engine::protocol::cluster::{NodeId, Pair};
 use crate::engine::protocol::{Degradation, DegradedLinks, ElectionRole, FaultEffect, PauseScope};
-use crate::model::scenario::Scenario;
 
 /// A period of time in which a value applied.
 #[derive(Clone, Debug, PartialEq)]
@@ -53,12 +51,10 @@ pub(in crate::answers) struct NodeHistories {
 impl NodeHistories {
     /// Finds the periods in a window of time. `nodes` are those whose problems are wanted.
     pub(in crate::answers) fn of(
-        scenario: &Scenario,
         event_log: &RecordedEvents,
         nodes: &BTreeSet<NodeId>,
         window: TimeRange<Time>,
     ) -> NodeHistories {
-        let cluster = scenario.cluster();
         let mut histories = NodeHistories::default();
         for Period { event, from, until } in event_log.periods(window.until) {
             let from = from.max(window.from);
@@ -71,7 +67,7 @@ impl NodeHistories {
                 }) => (),
                 Event::FaultStarted(fault) => {
                     let (condition, note) = describe(&fault);
-                    for node in affected_nodes(&fault, nodes, cluster) {
+                    for node in affected_nodes(&fault, nodes) {
                         let value =
                             NodeProblem { node, condition, note: note.clone(), by_action: fault.by_action };
                         histories.problems.push(Lasting { from, until, value });
@@ -138,14 +134,12 @@ pub(in crate::answers) fn degradation_text(degradation: &Degradation) -> String 
 }
 
 /// Those of `nodes` that are affected by a fault.
-fn affected_nodes(fault: &ActiveFault, nodes: &BTreeSet<NodeId>, cluster: Cluster) -> Vec<NodeId> {
-    let mut partitions = Partitions::default();
+fn affected_nodes(fault: &ActiveFault, nodes: &BTreeSet<NodeId>) -> Vec<NodeId> {
     if let FaultEffect::Partition(partition) = &fault.effect {
-        partitions.start(fault.id, partition, cluster, fault.node);
+        return partition.cut_off(fault.node).into_iter().filter(|node| nodes.contains(node)).collect();
     }
     let contains = |ranges: &[Range<u32>], node: NodeId| ranges.iter().any(|range| range.contains(&node.0));
     let is_affected = |node: &NodeId| match &fault.effect {
-        FaultEffect::Partition(_) => is_partitioned(*node, &partitions, cluster),
         FaultEffect::Degradation(degradation) => match &degradation.links {
             DegradedLinks::ToAndFrom(ranges) if ranges.is_empty() => fault.node == Some(*node),
             DegradedLinks::ToAndFrom(ranges) => contains(ranges, *node),
@@ -154,16 +148,4 @@ fn affected_nodes(fault: &ActiveFault, nodes: &BTreeSet<NodeId>, cluster: Cluste
         _ => fault.node == Some(*node),
     };
     nodes.iter().copied().filter(is_affected).collect()
-}
-
-/// Whether a node is on the smaller side of a partition: it is separated from at least as many nodes as the other side is.
-fn is_partitioned(node: NodeId, partitions: &Partitions, cluster: Cluster) -> bool {
-    let separated_from = |node: NodeId| {
-        (0..cluster.nodes()).map(NodeId).filter(move |other| {
-            *other != node && (partitions.blocks(node, *other) || partitions.blocks(*other, node))
-        })
-    };
-    separated_from(node)
-        .next()
-        .is_some_and(|other| separated_from(node).count() >= separated_from(other).count())
 }

@@ -1,40 +1,40 @@
 //! All that is needed to draw each moment of a part of a run. Times are in seconds.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
+mod selection;
+
+use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::{NodeHistories, Timeline, shown_nodes};
+use super::{NodeHistories, Timeline, justifies};
 use crate::answers::Summary;
 use crate::answers::formats::Report;
-use crate::answers::formats::chart::{ConditionPeriod, OpinionPeriod};
+use crate::answers::formats::chart::{ConditionPeriod, NodeCondition, OpinionPeriod};
 use crate::base::units::numbers::{counted, short_duration};
 use crate::base::units::range::TimeRange;
 use crate::base::units::time::Time;
-use crate::engine::event_log::{Event, EventFilter, MessageStep, RecordedEvents, TimedEvent};
-use crate::engine::protocol::Opinion;
-use crate::engine::protocol::cluster::NodeId;
+use crate::engine::event_log::{Event, EventFilter, TimedEvent};
+use crate::engine::outcome::history::{History, Status};
+use crate::engine::protocol::cluster::{NodeId, NodeRole};
+use crate::engine::protocol::{Load, Opinion, Watches};
+use crate::engine::simulation::EngineOutput;
+use crate::model::clients::Routing;
 use crate::model::metrics::{Metric, RunRecord};
 use crate::model::scenario::Scenario;
+use selection::{Fate, Selection, fate};
 
-/// Up to this number of nodes, all are recorded in detail.
-const MAX_DETAILED: u32 = 13;
-/// Up to this number of nodes, the faults of all are listed.
-const MAX_LISTED: u32 = 1024;
 /// A run up to this length is shown as a whole.
 const MAX_WHOLE_S: f64 = 300.0;
 /// With short intervals, that length is less.
 const MAX_WHOLE_INTERVALS: f64 = 2000.0;
-const MAX_EVENTS: usize = 100_000;
+/// The backlogs are read this often. That is about one value for each position of the slider for the time.
+const BACKLOG_READINGS: u64 = 500;
 
 /// A run, and the part of it that is shown.
 pub(crate) struct Replay<'a> {
     scenario: &'a Scenario,
     record: RunRecord,
-    /// The nodes whose messages are recorded, and the opinions about them.
-    detailed: Vec<NodeId>,
-    window: TimeRange<Time>,
+    selection: Selection,
 }
 
 #[derive(Serialize)]
@@ -45,10 +45,17 @@ struct Recording {
     until: f64,
     is_whole_run: bool,
     interval: f64,
-    /// These two are the results of the whole run.
-    detection: Option<f64>,
-    false_positives: f64,
+    /// The results of the whole run, by the names of their columns.
+    metrics: BTreeMap<&'static str, f64>,
+    busiest_node: Option<String>,
+    /// Whether each node keeps its partners, or talks to others each time.
+    has_fixed_links: bool,
+    clients: Option<Routing>,
+    /// How many members the cluster has. Those of a very large one are not all listed.
+    members: u32,
     nodes: Vec<Node>,
+    /// The share of the messages that is recorded, besides those among the detailed nodes and their monitors.
+    message_share: f64,
     messages: Vec<Message>,
     heartbeats: Vec<Heartbeat>,
     rumours: Vec<Rumour>,
@@ -58,18 +65,36 @@ struct Recording {
 #[derive(Serialize)]
 struct Node {
     name: String,
-    is_member: bool,
-    /// Whether its messages and the opinions about it are recorded.
+    role: NodeRole,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    region: Option<String>,
+    /// Whether its heartbeats, its backlog and the opinions about it are recorded.
     is_detailed: bool,
     states: Vec<ConditionPeriod>,
+    verdicts: Vec<Verdict>,
     opinions: Vec<OpinionPeriod>,
+    /// How long a new request waits in its backlog, at equal distances from the start to the end of the recording.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    waits: Vec<f64>,
+}
+
+/// A period in which the cluster has marked a node down.
+#[derive(Serialize)]
+struct Verdict {
+    from: f64,
+    until: f64,
+    /// Whether it is a false positive.
+    wrong: bool,
 }
 
 #[derive(Serialize)]
 struct Message {
     from: String,
     to: String,
+    kind: &'static str,
     sent: Time,
+    /// When it is read, or lost.
+    at: Time,
     is_lost: bool,
 }
 
@@ -102,61 +127,44 @@ struct WrongOpinion {
 impl<'a> Replay<'a> {
     /// Chooses the nodes, and the time unless it is given.
     pub(crate) fn new(scenario: &'a Scenario, record: RunRecord, window: Option<TimeRange>) -> Replay<'a> {
-        let detailed = match scenario.cluster().nodes() {
-            all @ ..=MAX_DETAILED => (0..all).map(NodeId).collect(),
-            _ => shown_nodes::choose(scenario, record.number, &record.outcome),
-        };
         let TimeRange { from, until } = window.unwrap_or_else(|| around_first_incident(scenario, &record));
         let [from, until] = [from, until].map(|seconds| Time::from_nanos((seconds * 1e9).round() as u64));
-        Replay { scenario, record, detailed, window: TimeRange { from, until } }
+        let selection = Selection::of(scenario, &record, TimeRange { from, until });
+        Replay { scenario, record, selection }
     }
 
-    /// Selects all faults and roles, the opinions about the detailed nodes, and the messages among them.
+    /// Selects the events that the recording needs.
     pub(crate) fn event_filter(&self) -> EventFilter {
-        let detailed = self.detailed.clone();
-        let selects = move |event: &Event| match event {
-            Event::Message { step, .. } if fate(*step).is_none() => false,
-            Event::Message { .. } | Event::DeadlineSet { .. } => {
-                event.nodes().all(|(_, node)| detailed.contains(&node))
-            }
-            Event::ActionDelayed(_) | Event::HeartbeatReceived { .. } => false,
-            _ => event.subject().is_none_or(|subject| detailed.contains(&subject)),
-        };
-        let TimeRange { from, until } = self.window;
-        EventFilter { from, until, max_events: MAX_EVENTS, selects: Arc::new(selects) }
+        self.selection.event_filter()
     }
 
     /// The results of the run in a sentence, and the recording as JSON.
-    pub(crate) fn report(&self, log: &RecordedEvents) -> Report {
-        let scenario = self.scenario;
+    pub(crate) fn report(&self, output: &EngineOutput) -> Report {
+        let (scenario, log) = (self.scenario, &output.event_log);
         let summary = Summary::of(scenario, std::slice::from_ref(&self.record));
-        let until = log.events.last().filter(|_| log.omitted > 0).map_or(self.window.until, |last| last.at);
-        let window = TimeRange { from: self.window.from, until };
-        let listed: BTreeSet<NodeId> = match scenario.cluster().nodes() {
-            all @ ..=MAX_LISTED => (0..all).map(NodeId).collect(),
-            _ => self.detailed.iter().copied().collect(),
-        };
-        let histories = NodeHistories::of(scenario, log, &listed, window);
-        let (run, nodes) = (self.record.number, Vec::from_iter(listed));
-        let timeline = Timeline { scenario, run, nodes, histories, end: until.seconds(), crash: None };
-        let seconds = TimeRange { from: window.from.seconds(), until: until.seconds() };
-        let node = |node: &NodeId| Node {
-            name: scenario.node_name(*node),
-            is_member: scenario.cluster().is_member(*node),
-            is_detailed: self.detailed.contains(node),
-            states: timeline.states(*node, seconds),
-            opinions: timeline.opinions(*node, seconds).collect(),
+        let last_event = log.events.last().filter(|_| log.omitted > 0);
+        let until = last_event.map_or(self.selection.window.until, |last| last.at);
+        let window = TimeRange { until, ..self.selection.window };
+        let metric = |metric: &Metric| {
+            Some((metric.name(), summary.estimates.value(*metric).filter(|value| value.is_finite())?))
         };
         let mut recording = Recording {
             seed: scenario.seed,
             digest: summary.digest.to_string(),
-            from: seconds.from,
-            until: seconds.until,
-            is_whole_run: until.seconds() - seconds.from >= scenario.duration.seconds(),
+            from: window.from.seconds(),
+            until: until.seconds(),
+            is_whole_run: until - window.from >= scenario.duration,
             interval: scenario.heartbeat_timing().interval.seconds(),
-            detection: summary.estimates.value(Metric::DetectedMean),
-            false_positives: summary.estimates.total(Metric::FalsePositives),
-            nodes: timeline.nodes.iter().map(node).collect(),
+            metrics: Metric::ALL.iter().filter_map(metric).collect(),
+            busiest_node: self.record.traffic.busiest_node.map(|node| scenario.node_name(node)),
+            has_fixed_links: !matches!(
+                scenario.topology_properties().watches,
+                Watches::AllMembers | Watches::Nobody
+            ),
+            clients: scenario.clients.map(|clients| clients.routing()),
+            members: scenario.cluster().members,
+            nodes: self.nodes(output, window),
+            message_share: self.selection.message_share,
             messages: Vec::new(),
             heartbeats: Vec::new(),
             rumours: Vec::new(),
@@ -167,9 +175,51 @@ impl<'a> Replay<'a> {
             .with_object(&recording)
     }
 
+    fn nodes(&self, output: &EngineOutput, window: TimeRange<Time>) -> Vec<Node> {
+        let (scenario, Selection { listed, detailed, .. }) = (self.scenario, &self.selection);
+        let history = output.history.as_ref().expect("a run that records events keeps its history");
+        let histories = NodeHistories::of(&output.event_log, listed, window);
+        let seconds = TimeRange { from: window.from.seconds(), until: window.until.seconds() };
+        let (run, end) = (self.record.number, seconds.until);
+        let timeline = Timeline { scenario, run, nodes: Vec::new(), histories, end, crash: None };
+        let mut waits = self.waits(history, window);
+        let node = |&node: &NodeId| {
+            let (states, is_detailed) = (timeline.states(node, seconds), detailed.contains(&node));
+            Node {
+                name: scenario.node_name(node),
+                role: scenario.cluster().role(node),
+                region: scenario.region_of(node).map(str::to_owned),
+                is_detailed,
+                verdicts: verdicts(history, node, &states, seconds),
+                states,
+                opinions: if is_detailed { timeline.opinions(node, seconds).collect() } else { Vec::new() },
+                waits: waits.remove(&node).unwrap_or_default(),
+            }
+        };
+        listed.iter().map(node).collect()
+    }
+
+    /// The waits in the backlogs of the detailed members, if there are backlogs.
+    fn waits(&self, history: &History, window: TimeRange<Time>) -> BTreeMap<NodeId, Vec<f64>> {
+        let mut waits: BTreeMap<NodeId, Vec<f64>> = BTreeMap::new();
+        let Some(clients) = self.scenario.clients.filter(|clients| clients.backlog.is_some()) else {
+            return waits;
+        };
+        let mut backlogs = clients.empty_backlogs();
+        let members = self.selection.detailed.iter().filter(|node| self.scenario.cluster().is_member(**node));
+        for reading in 0..=BACKLOG_READINGS {
+            let share = reading as f64 / BACKLOG_READINGS as f64;
+            let time = window.from + (window.until - window.from).scaled(share);
+            for node in members.clone() {
+                waits.entry(*node).or_default().push(backlogs.work(history, *node, time).waiting);
+            }
+        }
+        waits
+    }
+
     fn wrong_opinions(&self, window: TimeRange<Time>) -> Vec<WrongOpinion> {
         let all = self.record.outcome.wrong_opinions.iter().zip(1..);
-        all.filter(|(wrong, _)| self.detailed.contains(&wrong.pair.subject))
+        all.filter(|(wrong, _)| self.selection.detailed.contains(&wrong.pair.subject))
             .filter(|(wrong, _)| (window.from..window.until).contains(&wrong.start))
             .map(|(wrong, number)| WrongOpinion {
                 number,
@@ -181,6 +231,22 @@ impl<'a> Replay<'a> {
     }
 }
 
+/// When a node is marked down within a window.
+fn verdicts(history: &History, node: NodeId, states: &[ConditionPeriod], window: TimeRange) -> Vec<Verdict> {
+    let is_gone_at = |time: f64| {
+        states.iter().any(|&ConditionPeriod { from, until, condition, by_action, .. }| {
+            matches!(condition, NodeCondition::Crashed | NodeCondition::Away)
+                && justifies(TimeRange { from, until }, by_action, time)
+        })
+    };
+    let marked_down = history.of(node).iter().filter(|(status, _)| *status == Status::MarkedDown);
+    marked_down
+        .map(|(_, period)| (period.start.seconds().max(window.from), period.end.seconds().min(window.until)))
+        .filter(|(from, until)| from < until)
+        .map(|(from, until)| Verdict { from, until, wrong: !is_gone_at(from) })
+        .collect()
+}
+
 impl Recording {
     /// Adds an event that takes no time.
     fn add(&mut self, TimedEvent { at, event }: &TimedEvent, scenario: &Scenario) {
@@ -189,7 +255,9 @@ impl Recording {
             Event::Message { message, step } => self.messages.extend(fate(step).map(|fate| Message {
                 from: name(message.from),
                 to: name(message.to),
+                kind: message.kind,
                 sent: message.sent,
+                at,
                 is_lost: fate == Fate::Lost,
             })),
             Event::DeadlineSet { pair, silence } => {
@@ -207,22 +275,6 @@ impl Recording {
             }
             _ => (),
         }
-    }
-}
-
-#[derive(PartialEq)]
-enum Fate {
-    Lost,
-    Delivered,
-}
-
-/// What the network has done with a message, if this step shows it.
-fn fate(step: MessageStep) -> Option<Fate> {
-    use MessageStep::*;
-    match step {
-        Lost | Blocked | AttemptLost | AttemptBlocked => Some(Fate::Lost),
-        Received | ReceiverDown => Some(Fate::Delivered),
-        _ => None,
     }
 }
 

@@ -14,14 +14,14 @@ use crate::model::faults::plan_all;
 use crate::model::scenario::Scenario;
 
 /// The maximum number of nodes.
-const MAX_LANES: usize = 10;
+pub(super) const MAX_LANES: usize = 10;
 /// The number of nodes that only watch, unless there are fewer nodes in all.
 const MAX_OBSERVERS: usize = 3;
 /// The maximum number of recorded events.
 const MAX_EVENTS: usize = 200_000;
 
 /// Chooses nodes that only watch, and then in turn those that crashed, had another fault, or were wrongly considered dead.
-pub(super) fn choose(scenario: &Scenario, run: u32, outcome: &Outcome) -> Vec<NodeId> {
+pub(super) fn choose(scenario: &Scenario, run: u32, outcome: &Outcome, at_most: usize) -> Vec<NodeId> {
     let cluster = scenario.cluster();
     let all = || (0..cluster.nodes()).map(NodeId);
     let lists = [
@@ -33,6 +33,7 @@ pub(super) fn choose(scenario: &Scenario, run: u32, outcome: &Outcome) -> Vec<No
         .flat_map(|position| lists.iter().filter_map(move |nodes| nodes.get(position).copied()));
     let mut nodes =
         distinct(all().skip(cluster.members as usize).take(MAX_OBSERVERS).chain(in_turn).chain(all()));
+    nodes.truncate(at_most);
     nodes.sort_by_key(|node| (cluster.is_member(*node), *node));
     nodes
 }

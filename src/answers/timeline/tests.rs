@@ -146,7 +146,7 @@ fn filtered_log_has_the_same_opinions() {
         let event_log =
             run_in_detail(&scenario, 0, event_filter, &RunControl::default()).expect("an outcome").event_log;
         let mut opinions =
-            NodeHistories::of(&scenario, &event_log, &BTreeSet::new(), TimeRange { from, until }).opinions;
+            NodeHistories::of(&event_log, &BTreeSet::new(), TimeRange { from, until }).opinions;
         opinions.retain(|range| range.value.pair.subject == NodeId(1));
         opinions.sort_by_key(|range| (range.from, range.value.pair.observer));
         opinions

@@ -81,6 +81,11 @@ impl History {
         self.nodes.iter().map(|(node, history)| (*node, &history.periods[..]))
     }
 
+    /// The periods of one node.
+    pub(crate) fn of(&self, node: NodeId) -> &[(Status, Range<Time>)] {
+        self.nodes.get(&node).map_or(&[], |history| &history.periods)
+    }
+
     pub(crate) fn changes(&self) -> &[StatusChange] {
         &self.changes
     }

@@ -38,7 +38,8 @@ pub struct Cluster {
 }
 
 /// The role of a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[serde(rename_all = "kebab-case")]
 pub(crate) enum NodeRole {
     /// Is watched. In some topologies, it also watches other members.
     Member,

@@ -71,9 +71,18 @@ pub(super) const NAME_PATTERN: &str = r"^[^\x00-,./:-@\[-^`{-\x7f]{1,64}$";
 /// The name of a coordinator: its region and its number within the region. Every region has the same number of
 /// coordinators. Without regions, all members are in a region named `all`.
 pub(super) fn coordinator_name(regions: &[(String, Range<u32>)], coordinators: u32, number: u32) -> String {
+    let (region, within) = place_of_coordinator(regions, coordinators, number);
+    format!("c-{}-{within}", region.unwrap_or("all"))
+}
+
+/// The region of a coordinator, and its number within that region.
+pub(super) fn place_of_coordinator(
+    regions: &[(String, Range<u32>)],
+    coordinators: u32,
+    number: u32,
+) -> (Option<&str>, u32) {
     let per_region = coordinators / (regions.len() as u32).max(1);
-    let region = regions.get((number / per_region) as usize).map_or("all", |(name, _)| name.as_str());
-    format!("c-{region}-{}", number % per_region)
+    (regions.get((number / per_region) as usize).map(|(name, _)| name.as_str()), number % per_region)
 }
 
 pub(super) fn serialize_regions<S: Serializer>(

@@ -1,0 +1,135 @@
+//! What a replay records. All events of a large cluster would be too many, so it has a few nodes in detail, and a sample
+//! of the messages.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use crate::answers::timeline::shown_nodes;
+use crate::base::units::range::TimeRange;
+use crate::base::units::time::{Span, Time};
+use crate::engine::event_log::{Event, EventFilter, MessageInfo, MessageStep};
+use crate::engine::protocol::cluster::{Cluster, NodeId};
+use crate::engine::rng::mix;
+use crate::model::metrics::RunRecord;
+use crate::model::scenario::Scenario;
+
+/// Up to this number of nodes, all are recorded in detail.
+const MAX_DETAILED: u32 = 13;
+/// Each member can have an opinion about a detailed node. So a large cluster has fewer of them, and at least a crashed
+/// and a living one.
+const MAX_OPINIONS: u32 = 10_000;
+const MIN_DETAILED: u32 = 2;
+/// A picture has no room for more members.
+const MAX_LISTED: u32 = 5000;
+/// Up to this number of monitors and coordinators, all their messages to each other are recorded. A sample would hardly
+/// contain any.
+const MAX_OBSERVERS: u32 = 64;
+/// If a node has at most this many observers, the heartbeats of all of them are recorded.
+const FEW_OBSERVERS: f64 = 10.0;
+/// More messages in one interval would hide the nodes.
+const MESSAGES_PER_INTERVAL: f64 = 150.0;
+/// The sample must leave room for the other events.
+const MAX_MESSAGES: f64 = 20_000.0;
+const MAX_EVENTS: usize = 100_000;
+
+/// The nodes, the messages and the time of a replay.
+#[derive(Clone)]
+pub(super) struct Selection {
+    pub window: TimeRange<Time>,
+    /// The nodes whose faults and verdicts are recorded.
+    pub listed: BTreeSet<NodeId>,
+    /// Those of which the heartbeats and the opinions are recorded, too.
+    pub detailed: Vec<NodeId>,
+    pub message_share: f64,
+    cluster: Cluster,
+    interval: Span,
+    has_few_observers: bool,
+}
+
+impl Selection {
+    pub(super) fn of(scenario: &Scenario, record: &RunRecord, window: TimeRange<Time>) -> Selection {
+        let (cluster, interval) = (scenario.cluster(), scenario.heartbeat_timing().interval);
+        let detailed = match cluster.nodes() {
+            all @ ..=MAX_DETAILED => (0..all).map(NodeId).collect(),
+            all => {
+                let count = if cluster.non_members() > 0 { all } else { MAX_OPINIONS / all };
+                shown_nodes::choose(
+                    scenario,
+                    record.number,
+                    &record.outcome,
+                    count.max(MIN_DETAILED) as usize,
+                )
+            }
+        };
+        let step = cluster.members.div_ceil(MAX_LISTED);
+        let others = (cluster.members..cluster.nodes()).map(NodeId);
+        let listed = cluster.all_members().step_by(step as usize).chain(others).chain(detailed.clone());
+        let sent_per_s = record.sent() as f64 / record.counted_s / f64::from(step);
+        let wanted_per_s = (MESSAGES_PER_INTERVAL / interval.seconds())
+            .min(MAX_MESSAGES / (window.until - window.from).seconds());
+        Selection {
+            window,
+            listed: listed.collect(),
+            message_share: if detailed.len() == cluster.nodes() as usize {
+                1.0
+            } else {
+                (wanted_per_s / sent_per_s).min(1.0)
+            },
+            detailed,
+            cluster,
+            interval,
+            has_few_observers: scenario.topology_model().cost.watches <= FEW_OBSERVERS,
+        }
+    }
+
+    pub(super) fn event_filter(&self) -> EventFilter {
+        let (selection, TimeRange { from, until }) = (self.clone(), self.window);
+        let selects = Arc::new(move |event: &Event| selection.contains(event));
+        EventFilter { from, until, max_events: MAX_EVENTS, selects }
+    }
+
+    fn contains(&self, event: &Event) -> bool {
+        let is_detailed = |node: NodeId| self.detailed.contains(&node);
+        match event {
+            Event::Message { message, step } => fate(*step).is_some() && self.contains_message(message),
+            Event::DeadlineSet { pair, .. } => {
+                is_detailed(pair.subject) && (self.has_few_observers || is_detailed(pair.observer))
+            }
+            Event::ActionDelayed(_) | Event::HeartbeatReceived { .. } => false,
+            _ => event.subject().is_none_or(is_detailed),
+        }
+    }
+
+    fn contains_message(&self, message: &MessageInfo) -> bool {
+        let ends = [message.from, message.to];
+        let is_always_recorded = |node: &NodeId| {
+            self.detailed.contains(node)
+                || !self.cluster.is_member(*node) && self.cluster.non_members() <= MAX_OBSERVERS
+        };
+        ends.iter().all(is_always_recorded)
+            || self.is_in_sample(message) && ends.iter().all(|node| self.listed.contains(node))
+    }
+
+    /// It only depends on the two nodes and the interval, so that a request comes with its reply.
+    fn is_in_sample(&self, &MessageInfo { from, to, sent, .. }: &MessageInfo) -> bool {
+        let pair = u64::from(from.min(to).0) << u32::BITS | u64::from(from.max(to).0);
+        let lot = mix(mix(pair).wrapping_add(sent.nanos() / self.interval.nanos()));
+        lot as f64 <= self.message_share * u64::MAX as f64
+    }
+}
+
+#[derive(PartialEq)]
+pub(super) enum Fate {
+    Lost,
+    Delivered,
+}
+
+/// What the network has done with a message, if this step shows it.
+pub(super) fn fate(step: MessageStep) -> Option<Fate> {
+    use MessageStep::*;
+    match step {
+        Lost | Blocked | AttemptLost | AttemptBlocked => Some(Fate::Lost),
+        Received | ReceiverDown => Some(Fate::Delivered),
+        _ => None,
+    }
+}
