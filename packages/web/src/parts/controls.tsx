@@ -1,7 +1,7 @@
-// Sliders and switches. Each of them is a `--set`.
+// Sliders for the keys of a scenario. Each of them is a `--set`.
 
 import { useLayoutEffect, useRef } from "preact/hooks";
-import { assignment, valueIn, withValue } from "../link";
+import { valueIn, withValue } from "../link";
 
 export interface Slider {
   label: string;
@@ -13,24 +13,12 @@ export interface Slider {
   unit: "s" | "%" | "";
 }
 
-export interface Switch {
-  label: string;
-  /** The setting that it adds. */
-  setting: string;
-  /** Whether the setting turns it off instead. */
-  isInverse?: boolean;
-}
-
-export type Control = Slider | Switch;
-
 interface Props {
   settings: string[];
   /** The values of the scenario. */
   numbers: Record<string, number>;
   onChange(settings: string[]): void;
 }
-
-export const keyOf = (control: Control) => ("key" in control ? control.key : assignment(control.setting).key);
 
 function SliderView({ slider, settings, numbers, onChange }: Props & { slider: Slider }) {
   const { label, key, min, max, step, unit } = slider;
@@ -58,27 +46,12 @@ function SliderView({ slider, settings, numbers, onChange }: Props & { slider: S
   );
 }
 
-function SwitchView({ control, settings, onChange }: Props & { control: Switch }) {
-  const { key, value } = assignment(control.setting);
-  const isSet = valueIn(settings, key) === value;
-  return (
-    <label class="switch">
-      <input
-        type="checkbox"
-        checked={isSet !== Boolean(control.isInverse)}
-        onChange={() => onChange(withValue(settings, key, isSet ? "" : value))}
-      />
-      {control.label}
-    </label>
-  );
-}
-
-export function Controls({ controls, ...props }: Props & { controls: Control[] }) {
+export function Sliders({ sliders, ...props }: Props & { sliders: Slider[] }) {
   return (
     <div class="controls">
-      {controls.map((control) =>
-        "key" in control ? <SliderView slider={control} {...props} /> : <SwitchView control={control} {...props} />,
-      )}
+      {sliders.map((slider) => (
+        <SliderView slider={slider} {...props} />
+      ))}
     </div>
   );
 }

@@ -4,10 +4,11 @@ import { useEffect } from "preact/hooks";
 import { drawChart } from "report-charts";
 import type { Block, Chart, Report, Table } from "../engine/types";
 import { Code } from "./buttons";
-import { useWidth } from "./screen";
+import { useSize } from "./screen";
+import { withAttachedUnits } from "./words";
 
 export function ChartView({ chart }: { chart: Chart }) {
-  const [ref, width] = useWidth<HTMLDivElement>();
+  const [ref, { width }] = useSize<HTMLDivElement>();
   const json = JSON.stringify(chart.drawing);
   useEffect(() => {
     if (ref.current && width > 50) drawChart(ref.current, JSON.parse(json), width);
@@ -65,24 +66,18 @@ export function Blocks({ blocks }: { blocks: Block[] }) {
   return blocks.map((block) => <BlockView block={block} />);
 }
 
-/** The answer of a report, and what is doubtful about it. */
+/** The answer of a report, and what is doubtful about it. Its first sentence and its warnings stand out. */
 export function Headline({ report }: { report: Report }) {
+  const sentences = withAttachedUnits(report.answer).split(/(?<=\.\s)(?=[A-Z])/);
   return (
     <>
-      <p class="answer">{withAttachedUnits(report.answer)}</p>
+      <p class="answer">
+        {sentences.map((text, index) => (index === 0 || text.startsWith("Warning:") ? <strong>{text}</strong> : text))}
+      </p>
       {report.warnings.map((warning) => (
         <p class="warning">Warning: {warning}.</p>
       ))}
       <p class="setup">{withAttachedUnits(report.setup)}</p>
     </>
   );
-}
-
-export function chartsOf(report: Report | undefined): Chart[] {
-  return report?.overview.flatMap((block) => (block.kind === "chart" ? [block.content] : [])) ?? [];
-}
-
-/** Prevents a line break between a number and its unit. */
-export function withAttachedUnits(text: string): string {
-  return text.replace(/(\d) (?=(%|m?s|min|h)(?![a-z]))/g, "$1\u00a0");
 }

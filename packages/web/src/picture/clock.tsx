@@ -1,11 +1,31 @@
 // The moment that the picture shows, and the buttons that move it.
 
 import type { ComponentChildren } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import type { Period } from "../engine/types";
 import { REDUCED_MOTION, useMedia } from "../parts/screen";
 
 const SPEEDS = [0.1, 0.5, 1, 2, 5, 20];
+
+/** A hidden tab draws no frames. Its time stands still, too. */
+const LONGEST_FRAME_S = 0.25;
+
+/** Reports the seconds between two frames. */
+export function useFrames(isRunning: boolean, onFrame: (elapsed: number) => void) {
+  const latest = useRef(onFrame);
+  latest.current = onFrame;
+  useEffect(() => {
+    if (!isRunning) return;
+    let last = performance.now();
+    let frame = requestAnimationFrame(function advance() {
+      const now = performance.now();
+      latest.current(Math.min(LONGEST_FRAME_S, (now - last) / 1000));
+      last = now;
+      frame = requestAnimationFrame(advance);
+    });
+    return () => cancelAnimationFrame(frame);
+  }, [isRunning]);
+}
 
 export type Clock = ReturnType<typeof useClock>;
 
@@ -17,18 +37,7 @@ export function useClock({ from, until }: Period, start: number, firstSpeed: num
   const time = Math.max(from, Math.min(until, wanted));
   const isPlaying = isStarted && !isStepped && time < until;
 
-  useEffect(() => {
-    if (!isPlaying) return;
-    let last = performance.now();
-    let frame = requestAnimationFrame(function advance() {
-      // A hidden tab draws no frames. Its time stands still, too.
-      const elapsed = Math.min(0.25, (performance.now() - last) / 1000);
-      last = performance.now();
-      setTime((time) => Math.max(from, time) + elapsed * speed);
-      frame = requestAnimationFrame(advance);
-    });
-    return () => cancelAnimationFrame(frame);
-  }, [isPlaying, speed, from]);
+  useFrames(isPlaying, (elapsed) => setTime((time) => Math.max(from, time) + elapsed * speed));
 
   const toggle = () => {
     if (time >= until) setTime(from);
@@ -42,15 +51,7 @@ export function useClock({ from, until }: Period, start: number, firstSpeed: num
   return { from, until, time, speed, setSpeed, isPlaying, isStepped, toggle, stopAt, play: () => setStarted(true) };
 }
 
-export function Transport({
-  clock,
-  canSeek,
-  children,
-}: {
-  clock: Clock;
-  canSeek: boolean;
-  children?: ComponentChildren;
-}) {
+export function Transport({ clock, children }: { clock: Clock; children?: ComponentChildren }) {
   useEffect(() => {
     const onKey = (event: KeyboardEvent) => {
       if (
@@ -84,7 +85,6 @@ export function Transport({
       <input
         type="range"
         aria-label="Time"
-        disabled={!canSeek}
         min={clock.from}
         max={clock.until}
         step={0.05}

@@ -1,169 +1,121 @@
-// What really happens: a small cluster as a ring with its messages, and a large one as a grid.
+// What really happens: a cluster of any size on a canvas, drawn by its structure.
 
-import { CONDITIONS } from "report-charts";
-import type { Node, Recording } from "../engine/types";
-import { beliefAt, conditionsAt, countKnowing, faultAt, nameOf } from "./moment";
+import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
+import type { Recording } from "../engine/types";
+import type { MarkName } from "../parts/marks";
+import { DARK, useMedia, useSize } from "../parts/screen";
+import { formatCount } from "../parts/words";
+import { layoutOf, MAX_NAMED, type Shape, shapeOf } from "./layout";
+import { conditionsAt, isMember, standbysAt, subjectOfNews, verdictAt } from "./moment";
+import { drawMotion, PROBES } from "./motion";
+import { Pen, themeOf } from "./pen";
+import { changesOf, drawStructure, showsNews } from "./structure";
 
-const SIZE = 300;
-const CENTRE = SIZE / 2;
-const MAX_IN_RING = 13;
+const SHAPE_NAMES: Record<Shape, string> = {
+  star: "around their monitor",
+  tree: "in regions, below their coordinators",
+  disc: "that talk to each other at random",
+  ring: "that watch each other",
+};
 
 interface Props {
   recording: Recording;
   time: number;
-  /** How long a dot travels. Real messages are too fast to be seen. */
+  /** How long a message is seen, in simulated seconds. */
   travel: number;
-  selected: string;
-  onSelect(name: string): void;
+  selected?: string;
+  onSelect?(name: string): void;
 }
 
-interface Point {
-  x: number;
-  y: number;
-}
+export function Cluster({ recording, time, travel, selected, onSelect }: Props) {
+  const [ref, { width, height }] = useSize<HTMLDivElement>();
+  const [structure, motion] = [useRef<HTMLCanvasElement>(null), useRef<HTMLCanvasElement>(null)];
+  const isDark = useMedia(DARK);
+  const theme = useMemo(() => (width && ref.current ? themeOf(ref.current) : undefined), [isDark, width]);
+  const subject = subjectOfNews(recording, time);
+  const layout = useMemo(() => layoutOf(recording, width, height, subject), [recording, width, height, subject]);
+  const moment = { recording, layout, time, subject, selected, standbys: standbysAt(recording, time) };
 
-export function Cluster(props: Props) {
-  const select = ({ target }: Event) => {
-    const name = (target as Element).closest("[data-node]")?.getAttribute("data-node");
-    if (name) props.onSelect(name);
+  const clear = (canvas: HTMLCanvasElement | null) => {
+    const context = canvas?.getContext("2d");
+    if (!canvas || !context || !theme) return undefined;
+    const size = { width: Math.round(width * devicePixelRatio), height: Math.round(height * devicePixelRatio) };
+    if (canvas.width !== size.width || canvas.height !== size.height) Object.assign(canvas, size);
+    context.setTransform(devicePixelRatio, 0, 0, devicePixelRatio, 0, 0);
+    context.clearRect(0, 0, width, height);
+    return new Pen(context, theme);
   };
-  const isRing = props.recording.nodes.length <= MAX_IN_RING && props.recording.nodes.every((node) => node.is_detailed);
-  return (
-    <svg class="cluster" viewBox={`0 0 ${SIZE} ${SIZE}`} role="img" aria-label={describe(props)} onPointerDown={select}>
-      {isRing ? <Ring {...props} /> : <Grid {...props} />}
-    </svg>
-  );
-}
-
-function describe({ recording, time }: Props): string {
-  const facts = recording.nodes.flatMap((node) => conditionsAt(node, time).map((state) => `${node.name}: ${state}`));
-  return facts.slice(0, MAX_IN_RING).join(", ") || "All nodes are up.";
-}
-
-function Ring({ recording: { nodes, messages }, time, travel, selected }: Props) {
-  const monitors = nodes.filter((node) => !node.is_member);
-  const around = monitors.length === 1 ? nodes.filter((node) => node.is_member) : nodes;
-  const angleOf = (node: Node) => (2 * Math.PI * around.indexOf(node)) / around.length - Math.PI / 2;
-  const at = (angle: number, radius: number) => ({
-    x: CENTRE + radius * Math.cos(angle),
-    y: CENTRE + radius * Math.sin(angle),
+  // Thousands of nodes take too long to be drawn in every frame. So they have a canvas of their own.
+  const changes = useMemo(() => changesOf(recording), [recording]);
+  const nextChange = changes.find((change) => change > time);
+  useLayoutEffect(() => {
+    const pen = clear(structure.current);
+    if (pen) drawStructure(pen, moment);
+  }, [layout, theme, nextChange, selected, moment.standbys.join()]);
+  useLayoutEffect(() => {
+    const pen = clear(motion.current);
+    if (pen) drawMotion(pen, moment, travel);
   });
-  const isCutOff = (node: Node) => conditionsAt(node, time).includes("partitioned");
-  const place = (node: Node) => at(angleOf(node), around.includes(node) ? (isCutOff(node) ? 116 : 102) : 0);
-  const places = new Map(nodes.map((node) => [node.name, place(node)]));
 
-  /** The wall between a node that is cut off and the others. Neighbours share theirs. */
-  const wall = (node: Node, index: number) => {
-    const half = Math.min(Math.PI / around.length, 0.7);
-    const side = (direction: number) => {
-      const neighbour = around.at((index + direction) % around.length) as Node;
-      const radii = isCutOff(neighbour) && neighbour !== node ? [68] : [145, 68];
-      return radii.map((radius) => at(angleOf(node) + direction * half, radius));
+  const selectNearest = ({ offsetX, offsetY }: PointerEvent) => {
+    const distanceOf = (name: string) => {
+      const { x = 0, y = 0 } = layout.places.get(name) ?? {};
+      return Math.hypot(x - offsetX, y - offsetY);
     };
-    return [...side(-1), at(angleOf(node), 68), ...side(1).reverse()].map(({ x, y }) => `${x},${y}`).join(" ");
+    const names = recording.nodes.map(({ name }) => name);
+    onSelect?.(names.reduce((nearest, name) => (distanceOf(name) < distanceOf(nearest) ? name : nearest)));
   };
-
-  const dots = messages.flatMap(({ from, to, sent, is_lost }) => {
-    const [start, end, share] = [places.get(from), places.get(to), (time - sent) / travel];
-    if (!start || !end || share < 0 || share > 1) return [];
-    const way = is_lost ? Math.min(share, 0.4) : share;
-    const point = { x: start.x + (end.x - start.x) * way, y: start.y + (end.y - start.y) * way };
-    return [way < share ? <Cross at={point} size={4} /> : <circle class="message" cx={point.x} cy={point.y} r={4} />];
-  });
-
+  const label = useMemo(() => describe(recording, time), [recording, nextChange]);
   return (
-    <>
-      {around.map((node, index) => isCutOff(node) && <polyline class="wall" points={wall(node, index)} />)}
-      {dots}
-      {nodes.map((node) => {
-        const [{ x, y }, fault] = [place(node), faultAt(node, time)];
-        const radius = nodes.length > 9 ? 17 : 21;
-        const notes = [fault && nameOf(fault), monitors.length === 1 && !node.is_member && "monitor"];
-        return (
-          <g data-node={node.name} transform={`translate(${x} ${y})`}>
-            {node.name === selected && <circle class="selection" r={radius + 5} />}
-            <circle class="node" r={radius} fill={fault ? CONDITIONS[fault.condition].fill() : "var(--paper)"} />
-            {fault && <rect class="plate" x={-13} y={-8} width={26} height={16} rx={8} />}
-            <text class="label name" y={4}>
-              {node.name}
-            </text>
-            <text class="label" y={radius + 16}>
-              {notes.find(Boolean)}
-            </text>
-            {conditionsAt(node, time).includes("leader") && (
-              <text class="label leader" y={-radius - 7}>
-                ★ leader
-              </text>
-            )}
-          </g>
-        );
-      })}
-    </>
+    <div ref={ref} class="cluster" role="img" aria-label={label} onPointerDown={onSelect && selectNearest}>
+      <canvas ref={structure} />
+      <canvas ref={motion} />
+    </div>
   );
 }
 
-function Cross({ at: { x, y }, size }: { at: Point; size: number }) {
-  const way = 2 * size;
-  return <path class="cross" d={`M${x - size} ${y - size}l${way} ${way}m0 ${-way}l${-way} ${way}`} />;
+function describe(recording: Recording, time: number): string {
+  const facts = recording.nodes.flatMap((node) => {
+    const words = [...conditionsAt(node, time), ...(verdictAt(node, time) ? ["declared dead"] : [])];
+    return words.length ? [`${node.name}: ${words.join(", ")}.`] : [];
+  });
+  const state = facts.slice(0, MAX_NAMED).join(" ") || "All are up.";
+  return `Nodes ${SHAPE_NAMES[shapeOf(recording)]}: ${formatCount(recording.members)}. ${state}`;
 }
 
-/** The dots show who knows of the latest crash, and the lines who told whom. */
-function Grid({ recording: { nodes, rumours }, time, selected }: Props) {
-  const columns = Math.ceil(Math.sqrt(nodes.length));
-  const step = (SIZE - 24) / columns;
-  const place = (index: number) => ({
-    x: 12 + ((index % columns) + 0.5) * step,
-    y: (Math.floor(index / columns) + 0.5) * step,
-  });
-  const places = new Map(nodes.map((node, index) => [node.name, place(index)]));
-  const crashTime = (node: Node) =>
-    node.states.findLast((state) => state.condition === "crashed" && state.from <= time)?.from ?? -1;
-  const [subject] = nodes
-    .filter((node) => node.is_detailed && crashTime(node) >= 0)
-    .sort((one, other) => crashTime(other) - crashTime(one));
-  const told = rumours.filter((rumour) => rumour.subject === subject?.name && rumour.at <= time);
-  const size = Math.min(9, step * 0.32);
-  return (
-    <>
-      {told.map(({ from, to }) => (
-        <line
-          class="rumour"
-          x1={places.get(from)?.x}
-          y1={places.get(from)?.y}
-          x2={places.get(to)?.x}
-          y2={places.get(to)?.y}
-        />
-      ))}
-      {nodes.map((node, index) => {
-        const [{ x, y }, fault] = [place(index), faultAt(node, time)?.condition];
-        const belief = subject ? beliefAt(subject, time, node.name) : "alive";
-        return (
-          <g data-node={node.name}>
-            {node.name === selected && <circle class="selection" cx={x} cy={y} r={size + 3} />}
-            {belief === "dead" && !fault ? (
-              <rect class="knows" x={x - size} y={y - size} width={2 * size} height={2 * size} />
-            ) : (
-              <circle
-                class={`node ${belief}`}
-                cx={x}
-                cy={y}
-                r={size}
-                fill={fault && fault !== "crashed" ? CONDITIONS[fault].fill() : "var(--paper)"}
-              />
-            )}
-            {fault === "crashed" && <Cross at={{ x, y }} size={size} />}
-          </g>
-        );
-      })}
-      <text class="label" x={CENTRE} y={SIZE - 6}>
-        {subject ? (
-          <>
-            × {subject.name} has crashed, <tspan class="knows">■</tspan> known to {countKnowing(subject, time)}
-          </>
-        ) : (
-          `${nodes.length} nodes`
-        )}
-      </text>
-    </>
-  );
+/** The marks that occur in some recordings. */
+export function clusterMarks(recordings: Recording[]): MarkName[] {
+  const nodes = recordings.flatMap((recording) => recording.nodes);
+  const has = (condition: string) => nodes.some(({ states }) => states.some((state) => state.condition === condition));
+  const hasVerdict = (wrong: boolean) => nodes.some(({ verdicts }) => verdicts.some((one) => one.wrong === wrong));
+  const marks: [MarkName, boolean][] = [
+    [
+      recordings.every((recording) => recording.has_fixed_links) ? "heartbeat" : "message",
+      recordings.some(({ messages }) => messages.length > 0),
+    ],
+    ["lost message", recordings.some(({ messages }) => messages.some((message) => message.is_lost))],
+    ["probe", recordings.some(({ messages }) => messages.some(({ kind }) => PROBES.includes(kind)))],
+    ["timeout", recordings.some(({ members, heartbeats }) => members <= MAX_NAMED && heartbeats.length > 0)],
+    ["requests", recordings.some((recording) => recording.clients)],
+    ["backlog", nodes.some((node) => node.waits)],
+    ["crashed", has("crashed")],
+    ["paused", has("paused")],
+    ["cut off", has("partitioned")],
+    ["knows of the crash", has("crashed") && recordings.some(showsNews)],
+    ["declared dead", hasVerdict(false)],
+    ["false positive", hasVerdict(true)],
+  ];
+  return marks.filter(([, occurs]) => occurs).map(([name]) => name);
+}
+
+/** Says so if the picture is only a sample. */
+export function SampleNote({ recording: { nodes, members, message_share, metrics } }: { recording: Recording }) {
+  const listed = useMemo(() => nodes.filter(isMember).length, [nodes]);
+  const notes = [
+    listed < members && `${formatCount(listed)} of ${formatCount(members)} nodes`,
+    message_share < 1 &&
+      (listed < members ? "some messages" : `${Number((100 * message_share).toPrecision(1))} % of the messages`),
+    metrics.followed_nodes && `verdicts on ${formatCount(metrics.followed_nodes)} nodes`,
+  ].filter(Boolean);
+  return <p class="sample">{notes.length > 0 && `Shown: ${notes.join(", ")}`}</p>;
 }

@@ -1,14 +1,16 @@
-// What an observer sees. Each node has a lane in which time runs from left to right, and the right edge is now.
+// What an observer sees. Each node has a lane in which time runs from left to right.
 
 import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
-import { CONDITIONS, formatDuration } from "report-charts";
+import { CONDITIONS, FALSE_POSITIVE, formatDuration } from "report-charts";
 import type { Node, Period, Recording } from "../engine/types";
-import { PHONE, useMedia, useWidth } from "../parts/screen";
-import { countKnowing, nameOf, type Silence, silencesIn } from "./moment";
+import type { MarkName } from "../parts/marks";
+import { PHONE, useMedia, useSize } from "../parts/screen";
+import { nameOf, type Silence, silencesIn, stepsOfKnowing } from "./moment";
 
 /** The parts of a lane, in pixels. */
 const RAMP_TOP = 4;
+const VERDICT_MARK = 6;
 const BAND_HEIGHT = 11;
 const BELOW_BASE = 20;
 const LABEL_WIDTH = 70;
@@ -19,6 +21,8 @@ export interface LanesProps {
   /** Without an observer, a lane shows how many nodes consider its node dead. */
   observer: string | undefined;
   shown: Period;
+  /** The present, if it is not the right edge. What follows it is pale. */
+  now?: number;
   /** The silence that fills the height of a lane, in seconds. */
   scale: number;
   showsTruth: boolean;
@@ -36,9 +40,24 @@ interface LaneProps extends LanesProps {
   base: number;
 }
 
+/** The marks of a lane. They stay the same while only the present moves. */
+function Marks(props: LaneProps) {
+  const { recording, node, observer, shown, scale, showsTruth, highlight, x, base } = props;
+  return useMemo(
+    () => (
+      <>
+        {observer ? <Heartbeats {...props} /> : <Knowing {...props} />}
+        {showsTruth && <Truth {...props} />}
+      </>
+    ),
+    [recording, node, observer, shown.from, x(0), x(1), scale, showsTruth, highlight, base],
+  );
+}
+
 export function Lanes(props: LanesProps) {
-  const [ref, width] = useWidth<HTMLDivElement>();
-  const { from, until } = props.shown;
+  const [ref, { width }] = useSize<HTMLDivElement>();
+  const { now, shown } = props;
+  const { from, until } = shown;
   const x = (time: number) => ((time - from) / (until - from)) * width;
   const base = useMedia(PHONE) ? 34 : 48;
   return (
@@ -48,12 +67,8 @@ export function Lanes(props: LanesProps) {
           <b>{node.name}</b>
           <svg height={base + BELOW_BASE} aria-hidden="true">
             <path class="base" d={`M0 ${base}H${width}`} />
-            {props.observer ? (
-              <Heartbeats {...props} node={node} x={x} base={base} />
-            ) : (
-              <Knowing {...props} node={node} x={x} base={base} />
-            )}
-            {props.showsTruth && <Truth {...props} node={node} x={x} base={base} />}
+            <Marks {...props} node={node} x={x} base={base} />
+            {now !== undefined && <rect class="future" x={x(now)} width={width} height={base + BELOW_BASE} />}
           </svg>
           <div class="aside">{props.aside(node)}</div>
         </div>
@@ -61,8 +76,8 @@ export function Lanes(props: LanesProps) {
       <div class="lane axis">
         <span />
         <div ref={ref}>
-          <span>{formatDuration(until - from, 3)} ago</span>
-          <span>now</span>
+          <span>{now === undefined ? `${formatDuration(until - from, 3)} ago` : `${from} s`}</span>
+          <span>{now === undefined ? "now" : `${until} s`}</span>
         </div>
       </div>
     </div>
@@ -107,9 +122,13 @@ function Heartbeats(props: LaneProps) {
   return (
     <>
       <path class="ramp" d={silences.map(ramp).join("")} />
-      {opinions.map(({ box, dead }) => (
-        <rect class={dead ? "dead" : "suspected"} {...box} y={dead ? 0 : base - 8} height={dead ? base : 8} />
-      ))}
+      {opinions.map(({ box, dead, wrong }) =>
+        dead ? (
+          <Verdict {...box} height={base} isWrong={wrong && props.showsTruth} />
+        ) : (
+          <rect class="suspected" {...box} y={base - 8} height={8} />
+        ),
+      )}
       <path class="ramp explained" d={explained.map(ramp).join("")} />
       <path class="tick" d={silences.map(({ from }) => `M${x(from)} ${base - 5}v9`).join("")} />
       {props.showsTimeout && limited.length > 0 && (
@@ -123,20 +142,37 @@ function Heartbeats(props: LaneProps) {
   );
 }
 
+/** A right verdict is a plain block. A false positive has a pattern, and begins with a diamond. */
+function Verdict({ isWrong, ...box }: { x: number; width: number; height: number; isWrong: boolean }) {
+  if (!isWrong) return <rect class="dead" {...box} />;
+  const size = VERDICT_MARK;
+  return (
+    <g class="false-positive">
+      <rect {...box} fill={FALSE_POSITIVE.fill()} />
+      <path d={`M${box.x} 0l${size} ${size}l${-size} ${size}l${-size} ${-size}Z`} fill={FALSE_POSITIVE.colour} />
+    </g>
+  );
+}
+
 /** How many nodes consider a node dead. */
 function Knowing(props: LaneProps) {
-  const { recording, node, shown, x, base } = props;
+  const { recording, node, shown, showsTruth, x, base } = props;
   const steps = useMemo(() => {
-    const times = new Set(node.opinions.filter((one) => one.dead).flatMap((one) => [one.from, one.until + 1e-6]));
-    return [...times].sort((one, other) => one - other).map((time) => ({ time, count: countKnowing(node, time) }));
-  }, [node]);
-  const y = (count: number) => base - (count / (recording.nodes.length - 1)) * (base - RAMP_TOP);
-  const past = steps.filter(({ time }) => time <= shown.until).map(({ time, count }) => `H${x(time)}V${y(count)}`);
+    return [false, true].map((isWrong) =>
+      stepsOfKnowing(node.opinions.filter(({ wrong }) => (wrong && showsTruth) === isWrong)),
+    );
+  }, [node, showsTruth]);
+  const y = (count: number) => base - (count / (recording.members - 1)) * (base - RAMP_TOP);
+  const [right, wrong] = steps.map((steps) => {
+    const past = steps.filter(({ time }) => time <= shown.until).map(({ time, count }) => `H${x(time)}V${y(count)}`);
+    return `M${x(recording.from)} ${base}${past.join("")}H${x(shown.until)}V${base}Z`;
+  });
   const [firstSuspicion] = visible(node.opinions, props).toSorted((one, other) => one.from - other.from);
   return (
     <>
       {firstSuspicion && <rect class="suspected" {...firstSuspicion.box} y={base - 8} height={8} />}
-      <path class="dead" d={`M${x(recording.from)} ${base}${past.join("")}H${x(shown.until)}V${base}Z`} />
+      <path class="dead" d={right} />
+      <path d={wrong} fill={FALSE_POSITIVE.fill()} />
     </>
   );
 }
@@ -169,31 +205,18 @@ function Truth(props: LaneProps) {
   });
 }
 
-export function LanesLegend({
+export function laneMarks({
   observer,
   showsTruth,
   showsTimeout,
 }: Pick<LanesProps, "observer" | "showsTruth" | "showsTimeout">) {
-  const entries = [
-    [observer, "heartbeat", <path class="tick" d="M9 2v10" />],
-    [observer, "silence", <path class="ramp" d="M1 13L17 2V13Z" />],
-    [observer && showsTimeout, "timeout", <path class="timeout" d="M0 7H18" />],
-    [observer && showsTruth, "lost", <rect class="lost" x="7" y="2" width="4" height="10" />],
-    [!observer, "suspected", <rect class="suspected" y="7" width="18" height="6" />],
-    [true, "declared dead", <rect class="dead" width="18" height="14" />],
-  ] as const;
-  return (
-    <ul class="legend">
-      {entries
-        .filter(([isShown]) => isShown)
-        .map(([, name, mark]) => (
-          <li>
-            <svg width="18" height="14" aria-hidden="true">
-              {mark}
-            </svg>
-            {name}
-          </li>
-        ))}
-    </ul>
-  );
+  const marks: [MarkName, unknown][] = [
+    ["silence", observer],
+    ["timeout line", observer && showsTimeout],
+    ["lost", observer && showsTruth],
+    ["suspected", showsTimeout],
+    ["declared dead", true],
+    ["false positive", showsTruth],
+  ];
+  return marks.filter(([, isShown]) => isShown).map(([name]) => name);
 }

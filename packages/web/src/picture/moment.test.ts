@@ -1,12 +1,13 @@
 import { expect, test } from "vitest";
-import type { Node } from "../engine/types";
-import { beliefAt, countKnowing, silencesIn } from "./moment";
+import type { Node, Recording } from "../engine/types";
+import { beliefAt, countKnowing, laneNodes, silencesIn, viewOf } from "./moment";
 
 const node: Node = {
   name: "n2",
-  is_member: true,
+  role: "member",
   is_detailed: true,
   states: [],
+  verdicts: [],
   opinions: [
     { observer: "n0", from: 10, until: 60, dead: false, wrong: false },
     { observer: "n0", from: 12, until: 60, dead: true, wrong: false },
@@ -30,4 +31,26 @@ test("a silence ends with the next heartbeat, and never shows the future", () =>
     { from: 2, until: 5, timeout: 2.5 },
     { from: 5, until: 8, timeout: 2.5 },
   ]);
+});
+
+const member = (name: string): Node => ({ ...node, name, opinions: [] });
+const recording = {
+  nodes: [member("n0"), member("n1"), node],
+  heartbeats: [{ observer: "m0", subject: "n0", at: 1, deadline: 3 }],
+} as Recording;
+
+test.each([
+  ["n0", 0.5, "not heard"],
+  ["n0", 2, "alive"],
+  ["n0", 4, "overdue"],
+  ["n1", 2, "not heard"],
+])("to an observer, %s at %d s is %s", (name, time, view) => {
+  expect(viewOf(recording, member(name), time, "m0")).toBe(view);
+});
+
+test.each([
+  ["m0", ["n0"]],
+  ["n1", ["n2"]],
+])("%s only has lanes for %j, which it watches", (observer, names) => {
+  expect(laneNodes(recording, observer, 6).map(({ name }) => name)).toEqual(names);
 });

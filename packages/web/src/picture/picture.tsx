@@ -6,35 +6,30 @@ import { useAnswer } from "../engine/hooks";
 import type { Answer, Description, Node, Recording, ScenarioInput, WrongOpinion } from "../engine/types";
 import { assignment, type LinkProps, withValue } from "../link";
 import { Code } from "../parts/buttons";
-import { type Control, Controls } from "../parts/controls";
+import { type Slider, Sliders } from "../parts/controls";
+import { Legend } from "../parts/marks";
 import { PHONE, useMedia } from "../parts/screen";
 import { Failures, Progress, usePermission } from "../parts/status";
 import { Transport, useClock } from "./clock";
-import { Cluster } from "./cluster";
+import { Cluster, clusterMarks, SampleNote } from "./cluster";
 import { FAULTS, faultSetting, isAddedFault } from "./faults";
-import { Lanes, LanesLegend } from "./lanes";
-import { beliefAt, conditionsAt, countKnowing, laneNodes, observersOf } from "./moment";
+import { Lanes, laneMarks } from "./lanes";
+import { conditionsAt, countKnowing, isMember, laneNodes, observersOf, viewOf } from "./moment";
 import { Why } from "./why";
 
 /** How a run is shown. All values are seconds. */
-export interface View {
+interface View {
   /** The time that the lanes show. */
   span: number;
   /** The silence that fills a lane. */
   scale: number;
   /** The first moment. */
   start: number;
-  /** The simulated time that passes in one second. */
-  speed?: number;
 }
 
 interface Props extends LinkProps {
   scenario: ScenarioInput;
-  controls: Control[];
-  /** By default, it follows from the run. */
-  view?: View;
-  /** Receives the results of each run in words. */
-  onResults?(results: string): void;
+  sliders: Slider[];
 }
 
 export function Picture(props: Props) {
@@ -47,8 +42,6 @@ export function Picture(props: Props) {
   // Another text can need another scale, so it gets a new player.
   const playedText = useRef("");
   if (replay.fresh) playedText.current = scenario.text;
-  const results = replay.fresh?.report.answer;
-  useEffect(() => (results === undefined ? undefined : props.onResults?.(results)), [results, props.onResults]);
   return (
     <>
       {question}
@@ -88,11 +81,12 @@ interface PlayerProps extends Props {
 function Player(props: PlayerProps) {
   const { link, change, replay, isFresh } = props;
   const recording = replay.data;
-  const [view] = useState(() => props.view ?? fittingView(recording));
-  const clock = useClock(recording, link.t ? Number(link.t) : view.start, view.speed ?? view.span / 20);
+  const [view] = useState(() => fittingView(recording));
+  const clock = useClock(recording, link.t ? Number(link.t) : view.start, view.span / 20);
   const observers = useMemo(() => observersOf(recording), [recording]);
+  const marks = useMemo(() => clusterMarks([recording]), [recording]);
   const [chosenNode, setSelected] = useState("");
-  const first = recording.nodes.find((node) => node.is_detailed && node.is_member)?.name ?? "";
+  const first = recording.nodes.find((node) => node.is_detailed && isMember(node))?.name ?? "";
   const selected = recording.nodes.some(({ name }) => name === chosenNode) ? chosenNode : first;
   const [chosenObserver, setObserver] = useState("");
   const [showsTruth, setShowsTruth] = useState(true);
@@ -143,7 +137,7 @@ function Player(props: PlayerProps) {
       clock.stopAt(clock.time);
       setExplained(wrong);
     };
-    const belief = beliefAt(node, clock.time, observer);
+    const belief = viewOf(recording, node, clock.time, observer);
     if (node.name === observer) return <span class="belief">itself</span>;
     if (watcher && conditionsAt(watcher, clock.time).includes("crashed")) return <span class="belief">unknown</span>;
     return (
@@ -163,9 +157,11 @@ function Player(props: PlayerProps) {
   const faultButtons = (
     <div class="row faults">
       <select aria-label="Node" value={selected} onChange={(event) => select(event.currentTarget.value)}>
-        {recording.nodes.map(({ name }) => (
-          <option value={name}>{name}</option>
-        ))}
+        {recording.nodes
+          .filter((node) => node.is_detailed || !isMember(node) || node.name === selected)
+          .map(({ name }) => (
+            <option value={name}>{name}</option>
+          ))}
       </select>
       {Object.entries(FAULTS).map(([name, fault]) => (
         <button type="button" disabled={!isFresh || clock.time >= clock.until} onClick={() => addFault(fault)}>
@@ -180,7 +176,7 @@ function Player(props: PlayerProps) {
 
   const watcher = recording.nodes.find((node) => node.name === observer);
   const members = props.description.nodes;
-  const who = watcher && !watcher.is_member && observers.length === 1 ? "the monitor" : observer;
+  const who = watcher && !isMember(watcher) && observers.length === 1 ? "the monitor" : observer;
   return (
     <div class={`picture ${showsTruth ? "" : "blind"}`} aria-busy={!isFresh}>
       {showsTruth && (
@@ -189,10 +185,12 @@ function Player(props: PlayerProps) {
           <Cluster
             recording={recording}
             time={clock.time}
-            travel={Math.min(view.span / 50, 0.8 * recording.interval)}
+            travel={Math.min(view.span / 50, 0.45 * recording.interval)}
             selected={selected}
             onSelect={select}
           />
+          <SampleNote recording={recording} />
+          <Legend marks={marks} />
           {!isPhone && faultButtons}
         </section>
       )}
@@ -207,7 +205,7 @@ function Player(props: PlayerProps) {
               </small>
             )}
           </h2>
-          <LanesLegend observer={observer} showsTruth={showsTruth} showsTimeout />
+          <Legend marks={laneMarks({ observer, showsTruth, showsTimeout: true })} />
         </div>
         <Lanes
           {...{ recording, nodes, observer, shown, showsTruth, aside }}
@@ -217,14 +215,14 @@ function Player(props: PlayerProps) {
         />
       </section>
       <section class="panel">
-        <Transport clock={clock} canSeek>
+        <Transport clock={clock}>
           <label class="switch">
             <input type="checkbox" checked={showsTruth} onChange={() => setShowsTruth(!showsTruth)} />
             Show the truth
           </label>
         </Transport>
-        <Controls
-          controls={props.controls}
+        <Sliders
+          sliders={props.sliders}
           settings={link.set}
           numbers={props.description.numbers}
           onChange={changeSettings}

@@ -9,7 +9,8 @@ import { Result } from "../parts/status";
 interface Props {
   scenario: ScenarioInput;
   opinion: WrongOpinion;
-  onApply(setting: string): void;
+  /** Without it, the advice has no buttons. */
+  onApply?(setting: string): void;
   onClose(): void;
 }
 
@@ -33,11 +34,12 @@ export function Why({ scenario, opinion, onApply, onClose }: Props) {
                 <Blocks blocks={report.overview} />
               </details>
               <div class="row">
-                {advice.map((setting) => (
-                  <button type="button" onClick={() => onApply(setting)}>
-                    Try {setting}
-                  </button>
-                ))}
+                {onApply &&
+                  advice.map((setting) => (
+                    <button type="button" onClick={() => onApply(setting)}>
+                      Try {setting}
+                    </button>
+                  ))}
                 <button type="button" onClick={onClose}>
                   Close
                 </button>
