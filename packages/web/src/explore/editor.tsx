@@ -36,6 +36,7 @@ export function Editor(props: Props) {
       doc: latest.current.text,
       extensions: [
         lineNumbers(),
+        EditorView.lineWrapping,
         history(),
         keymap.of([...defaultKeymap, ...historyKeymap]),
         StreamLanguage.define(toml),

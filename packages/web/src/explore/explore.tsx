@@ -7,12 +7,14 @@ import { changedScenario, type Link, type LinkProps, withoutKeys } from "../link
 import { Code, DownloadButton } from "../parts/buttons";
 import { Headline } from "../parts/report";
 import { Failures, Result, usePermission } from "../parts/status";
+import { withAttachedUnits } from "../parts/words";
 import { isAddedFault } from "../picture/faults";
 import { Picture } from "../picture/picture";
 import { startFiles } from "../start";
 import { Editor } from "./editor";
 import { slidersFor } from "./keys";
 import { List } from "./list";
+import { suggestionsIn, withoutNotes } from "./notes";
 import { Sweep } from "./sweep";
 
 const FIRST_SCENARIO = "lossy-network";
@@ -31,7 +33,8 @@ export function Explore({ link, change }: LinkProps) {
   // The sliders of the replay can set keys that the text sweeps.
   const whole = scenario && !original.isBusy && withoutKeys(scenario, original.fresh?.data.swept ?? []);
   const described = useAnswer<Description>(quick, whole ? { describe: { scenario: whole } } : null);
-  const text = written?.text ?? builtIn.latest?.text ?? (builtIn.failure ? "" : undefined);
+  const builtInText = builtIn.latest ? withoutNotes(builtIn.latest.text) : builtIn.failure ? "" : undefined;
+  const text = link.text ?? builtInText;
   const hasChanges =
     Boolean(link.set.length || link.in || link.nodes || link.seed) && !original.latest?.data.swept.length;
   // An added fault has a position among those of the text, and could replace a new one.
@@ -40,9 +43,7 @@ export function Explore({ link, change }: LinkProps) {
     <div class="columns explore">
       <div>
         <List link={link} current={link.text === null ? name : ""} />
-        {text !== undefined && (
-          <Editor name={written?.name ?? ""} text={text} failure={described.failure} onChange={edit} />
-        )}
+        {text !== undefined && <Editor name={EDITED_NAME} text={text} failure={described.failure} onChange={edit} />}
         <div class="row">
           <DownloadButton name={EDITED_NAME} label="Download TOML" text={text} />
           {hasChanges && (
@@ -133,7 +134,7 @@ function Results({ scenario, description, written, isValid, hasFailed, link, cha
       {tab === "replay" && (
         <Picture
           scenario={single}
-          controls={slidersFor(original.latest?.data ?? description)}
+          sliders={slidersFor(original.latest?.data ?? description)}
           link={link}
           change={change}
         />
@@ -152,6 +153,34 @@ function Results({ scenario, description, written, isValid, hasFailed, link, cha
             </>
           )}
         </Result>
+      )}
+      {original.fresh && <Notes description={original.fresh.data} change={change} />}
+    </div>
+  );
+}
+
+/** What the author of a scenario says about it. Each suggested change is a button. */
+function Notes({ description, change }: Pick<LinkProps, "change"> & { description: Description }) {
+  return (
+    <div class="notes">
+      {description.notice && (
+        <p>
+          <b>As it is written:</b> {withAttachedUnits(description.notice)}
+        </p>
+      )}
+      {description.try && (
+        <p>
+          <b>Try:</b>{" "}
+          {suggestionsIn(description.try).map(({ text, settings }) =>
+            settings ? (
+              <button type="button" onClick={() => change({ set: settings })}>
+                {text}
+              </button>
+            ) : (
+              withAttachedUnits(text)
+            ),
+          )}
+        </p>
       )}
     </div>
   );

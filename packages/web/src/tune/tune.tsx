@@ -2,18 +2,19 @@
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { quick, slow } from "../engine/engine";
+import { isPrepared, quick, slow } from "../engine/engine";
 import { useAnswer, useBuiltIn, useMeasured } from "../engine/hooks";
-import type { BuiltIn, Description, Goals, Logs, Tuning } from "../engine/types";
+import type { BuiltIn, Description, Logs, Tuning } from "../engine/types";
 import { assignment, changedScenario, type Link, type LinkProps, valueIn, withValue, writeLink } from "../link";
 import { CopyButton } from "../parts/buttons";
 import { Blocks, Headline } from "../parts/report";
+import { useTitle } from "../parts/screen";
 import { Failures, Result, usePermission } from "../parts/status";
 import { LogFields } from "./logs";
 import { markdown } from "./markdown";
+import { FIRST_SYSTEM, titleOf, tuneRequest } from "./systems";
 import { TradeOff } from "./trade-off";
 
-const FIRST_SYSTEM = "kafka-consumer";
 const NETWORKS = {
   rack: "rack: one rack",
   "": "zone: a cloud zone",
@@ -28,15 +29,6 @@ const FAULTS = {
   outage: "a network outage",
 };
 const PERIODS = ["day", "week", "month", "quarter", "year"];
-
-function goalsOf(link: Link): Goals {
-  const rate = link["false-positives"];
-  return {
-    detect: link.detect ? `< ${link.detect}s` : undefined,
-    false_positives: rate ? `< ${rate}/${link.per || "month"}` : undefined,
-    survive: link.survive ? `${link.fault} ${link.survive}s`.trim() : undefined,
-  };
-}
 
 /** The logs are in no link, so they wait here while another screen is open. */
 let keptLogs: Logs = { ping: [], gc: [] };
@@ -55,8 +47,12 @@ export function Tune({ link, change }: LinkProps) {
   const { isAllowed, question } = usePermission(described);
 
   const conditions = hasLogs ? measured.fresh : link.in ? { built_in: link.in } : null;
-  const scenario = entered && isAllowed && conditions !== undefined ? { ...entered, conditions } : undefined;
-  const tuned = useAnswer<Tuning>(slow, scenario && { tune: { scenario, ...goalsOf(link) } });
+  const request = builtIn.fresh && conditions !== undefined ? tuneRequest(builtIn.fresh, link, conditions) : undefined;
+  const isKnown = request && isPrepared({ answer: request });
+  const tuned = useAnswer<Tuning>(slow, isAllowed || isKnown ? request : undefined);
+  const timeout = defaults.fresh?.data.parameters.find(({ role }) => role === "timeout")?.name;
+  const title = defaults.fresh && [titleOf(defaults.fresh.data), timeout].filter(Boolean).join(": ");
+  useTitle(title);
 
   return (
     <div class="columns tune">
@@ -66,8 +62,9 @@ export function Tune({ link, change }: LinkProps) {
         <LogFields logs={logs} onChange={setLogs} />
       </form>
       <div>
+        {title && <h2 class="system">{title}</h2>}
         <Failures of={[builtIn, measured, described]} />
-        {question}
+        {!isKnown && question}
         <Result asked={tuned}>
           {({ report, data }) => (
             <>
@@ -77,7 +74,7 @@ export function Tune({ link, change }: LinkProps) {
               {described.latest && (
                 <TradeOff
                   tuning={data}
-                  scenario={tuned.fresh && scenario}
+                  scenario={tuned.fresh && isAllowed ? request?.tune.scenario : undefined}
                   description={described.latest.data}
                   link={link}
                 />
@@ -124,6 +121,9 @@ function Field({ label, children }: { label: string; children: ComponentChildren
 
 function Fields({ link, change, system, defaults }: LinkProps & { system: string; defaults?: Description }) {
   const systems = useAnswer<BuiltIn[]>(quick, "list_built_in").fresh?.data.filter(({ kind }) => kind === "system");
+  const titles = (systems ?? [{ name: system, about: system }])
+    .map((one) => ({ name: one.name, title: titleOf(one) }))
+    .sort((one, other) => one.title.localeCompare(other.title, "en"));
   const bound = (key: "detect" | "false-positives" | "survive" | "fault" | "nodes" | "in" | "per", otherwise = "") => ({
     value: link[key] || otherwise,
     onInput: ({ currentTarget }: { currentTarget: HTMLInputElement | HTMLSelectElement }) =>
@@ -137,12 +137,12 @@ function Fields({ link, change, system, defaults }: LinkProps & { system: string
           value={system}
           onChange={(event) => change({ scenario: event.currentTarget.value, set: [], nodes: "" })}
         >
-          {(systems?.map(({ name }) => name).sort() ?? [system]).map((name) => (
-            <option value={name}>{name}</option>
+          {titles.map(({ name, title }) => (
+            <option value={name}>{title}</option>
           ))}
         </select>
       </Field>
-      <p class="note">{defaults && `${defaults.about}. The preset is ${defaults.evidence}.`}</p>
+      <p class="note">{defaults && `${defaults.about}. The preset ${system} is ${defaults.evidence}.`}</p>
       <Field label="Nodes">
         <input type="number" min={1} placeholder={String(defaults?.nodes ?? "")} {...bound("nodes")} />
       </Field>

@@ -1,0 +1,26 @@
+// The keys `notice` and `try` are prose for readers. Explore shows them as text, and leaves them out of the editor.
+
+export function withoutNotes(scenario: string): string {
+  return scenario.replace(/^(notice|try) = """.*?"""\n/gms, "");
+}
+
+/** A part of the text of `try`. It has `settings` if it is a row of options that can be applied. */
+export interface Suggestion {
+  text: string;
+  settings?: string[];
+}
+
+/** A value is quoted, or ends before the punctuation of its sentence. */
+const OPTION = /--set\s(?:'([^']+)'|(\S*[^\s.,:;)]))/g;
+const OPTIONS = new RegExp(`${OPTION.source}(?:\\s${OPTION.source})*`, "g");
+
+export function suggestionsIn(text: string): Suggestion[] {
+  const parts: Suggestion[] = [];
+  let position = 0;
+  for (const { 0: options, index } of text.matchAll(OPTIONS)) {
+    const settings = [...options.matchAll(OPTION)].map(([, quoted, plain]) => quoted ?? plain ?? "");
+    parts.push({ text: text.slice(position, index) }, { text: settings.join(" "), settings });
+    position = index + options.length;
+  }
+  return [...parts, { text: text.slice(position) }];
+}
