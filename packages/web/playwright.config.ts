@@ -7,6 +7,7 @@ const LONGEST_WAIT_MS = 300_000;
 
 export default defineConfig({
   testDir: "tests",
+  testMatch: "*.spec.ts",
   outputDir: "../../target/web/failures",
   reporter: "list",
   // The page has two threads of its own.

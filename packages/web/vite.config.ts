@@ -1,35 +1,73 @@
-// Bundles the page, the chart code of the reports and the engine into dist/playground.html.
+// Bundles the page, the chart code of the reports, the engine and the prepared answers into one file.
+// That is dist/playground.html, or with `--mode site` the first page of the site, which has the documents beside it.
 
 import { readdirSync, readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { gzipSync } from "node:zlib";
 import { defineConfig, type Plugin } from "vite";
 import { viteSingleFile } from "vite-plugin-singlefile";
+import { repositoryAddress, siteAddress } from "./scripts/addresses.ts";
 
 const here = (path: string) => resolve(import.meta.dirname, path);
 const REPORT_ASSETS = here("../../src/answers/formats/assets");
 
+const packed = (data: Buffer | string) => `export default "${gzipSync(data, { level: 9 }).toString("base64")}";`;
+const prepared = (): { sentences: Record<string, string>; answers: unknown } =>
+  JSON.parse(readFileSync(here("generated/prepared.json"), "utf8"));
+
 /** The modules that `src/modules.d.ts` describes. */
-const MODULES: Record<string, () => string> = {
+const MODULES: Record<string, (mode: string) => string> = {
   "report-charts": () => {
     const scripts = readdirSync(REPORT_ASSETS).filter((name) => name.endsWith(".js") && name !== "page.js");
     return [
       'import * as d3 from "d3";',
       'import * as Plot from "@observablehq/plot";',
       ...scripts.sort().map((name) => readFileSync(resolve(REPORT_ASSETS, name), "utf8")),
-      "export { CONDITIONS, drawChart, formatDuration };",
+      "export { CONDITIONS, FALSE_POSITIVE, drawChart, formatByteRate, formatDuration };",
     ].join("\n");
   },
-  "engine-bytes": () => {
-    const packed = gzipSync(readFileSync(here("generated/engine_bg.wasm")), { level: 9 });
-    return `export default "${packed.toString("base64")}";`;
+  "engine-bytes": () => packed(readFileSync(here("generated/engine_bg.wasm"))),
+  "prepared-answers": () => packed(JSON.stringify(prepared().answers)),
+  addresses: (mode) => {
+    const documents = mode === "site" ? "documents/index.html" : siteAddress() && `${siteAddress()}documents/`;
+    return `export const [documents, repository] = ${JSON.stringify([documents, repositoryAddress()])};`;
   },
 };
 
 const generatedModules: Plugin = {
   name: "generated-modules",
   resolveId: (id) => (id in MODULES ? here(`${id}.js`) : null),
-  load: (id) => Object.entries(MODULES).find(([name]) => id === here(`${name}.js`))?.[1](),
+  load(id) {
+    return Object.entries(MODULES).find(([name]) => id === here(`${name}.js`))?.[1](this.environment.config.mode);
+  },
+};
+
+/** Search engines, previews and readers without scripts get the essay with the first sentence of each figure. */
+const essay: Plugin = {
+  name: "essay",
+  transformIndexHtml(html) {
+    const { sentences } = prepared();
+    const text = readFileSync(here("src/essay/essay.html"), "utf8").replace(
+      /<figure data-figure="([\w-]+)">/g,
+      (tag, name) => `${tag}<figcaption><p class="sentence">${sentences[name]}</p></figcaption>`,
+    );
+    // A preview needs a whole address.
+    const picture = { tag: "meta", attrs: { property: "og:image", content: `${siteAddress()}preview.png` } };
+    return { html: html.replace("<!-- essay -->", () => text), tags: siteAddress() ? [picture] : [] };
+  },
+};
+
+/** The script is nearly all of the file. At its end, it lets a slow connection show the text first. */
+const scriptLast: Plugin = {
+  name: "script-last",
+  enforce: "post",
+  generateBundle(_, bundle) {
+    for (const file of Object.values(bundle)) {
+      if (file.type !== "asset" || typeof file.source !== "string") continue;
+      const [script = ""] = /<script type="module".*?<\/script>/s.exec(file.source) ?? [];
+      file.source = file.source.replace(script, "").replace("</body>", (end) => script + end);
+    }
+  },
 };
 
 /** The page is passed on as one file, so it carries the licences of its packages. */
@@ -50,8 +88,11 @@ const licences: Plugin = {
   },
 };
 
-export default defineConfig({
-  plugins: [generatedModules, licences, viteSingleFile()],
+// `--ssr` builds one of `scripts/` instead of the page.
+export default defineConfig(({ isSsrBuild }) => ({
+  plugins: isSsrBuild ? [generatedModules] : [generatedModules, essay, licences, viteSingleFile(), scriptLast],
   resolve: { alias: { "engine-bindings": here("generated/engine.js") } },
-  build: { modulePreload: false, rollupOptions: { input: here("playground.html") } },
-});
+  build: isSsrBuild
+    ? { outDir: "generated/scripts" }
+    : { emptyOutDir: false, modulePreload: false, rollupOptions: { input: here("playground.html") } },
+}));

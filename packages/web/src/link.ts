@@ -8,10 +8,10 @@ export type Screen = (typeof SCREENS)[number];
 
 /** The keys of a link with one value. It is empty where the link has none. */
 const KEYS = [
-  ...["lesson", "stage", "guess", "scenario", "nodes", "seed", "in", "t", "window", "tab"],
+  ...["figure", "at", "scenario", "nodes", "seed", "in", "t", "window", "tab"],
   ...["detect", "false-positives", "per", "survive", "fault", "embed", "engine"],
 ] as const;
-const INTEGERS: Key[] = ["lesson", "stage", "nodes", "seed", "engine"];
+const INTEGERS: Key[] = ["nodes", "seed", "engine"];
 const DECIMALS: Key[] = ["t", "detect", "false-positives", "survive"];
 const MAX_TEXT_BYTES = 1_000_000;
 
@@ -21,7 +21,7 @@ export interface Link extends Record<Key, string> {
   screen: Screen;
   /** The edited scenario. */
   text: string | null;
-  /** Like `--set`. */
+  /** Like `--set`. For a figure, these are the values of its controls. */
   set: string[];
   /** Like `--sweep`. */
   sweep: string[];

@@ -2,13 +2,17 @@
 
 import "../../../src/answers/formats/assets/page.css";
 import "./style.css";
+import "./parts/marks.css";
+import "./essay/essay.css";
+import { documents, repository } from "addresses";
 import { render } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { quick } from "./engine/engine";
 import { useAnswer } from "./engine/hooks";
 import type { Description } from "./engine/types";
+import { Learn } from "./essay/essay";
+import { FIGURES } from "./essay/figures";
 import { Explore } from "./explore/explore";
-import { Learn } from "./learn/learn";
 import { type Link, readLink, SCREENS, type Screen, writeLink } from "./link";
 import { CopyButton } from "./parts/buttons";
 import { startLink } from "./start";
@@ -69,10 +73,12 @@ function Page() {
   }, [hash]);
 
   const { View } = VIEWS[link.screen];
+  const isAlone = Boolean(link.embed) || (link.screen === "learn" && FIGURES.some(({ name }) => name === link.figure));
+  useLayoutEffect(() => () => scrollTo(0, 0), [link.screen, link.figure]);
   const change = (changes: Partial<Link>) => setState(({ link }) => ({ link: { ...link, ...changes } }));
   return (
-    <div class="page">
-      {!link.embed && (
+    <div class={link.screen === "learn" ? "page learn" : "page"}>
+      {!isAlone && (
         <header class="top">
           <b>hbsim</b>
           <nav aria-label="Screens">
@@ -85,6 +91,7 @@ function Page() {
                 {VIEWS[screen].name}
               </a>
             ))}
+            {documents && <a href={documents}>Documents</a>}
           </nav>
           <CopyButton label="Copy link" text={new URL(hash, location.href).href} />
         </header>
@@ -102,9 +109,16 @@ function Page() {
         )}
         <View link={link} change={change} />
       </main>
-      <footer>Everything runs in your browser. Nothing is sent.</footer>
+      {!isAlone && (
+        <footer>
+          Everything runs in your browser. Nothing is sent. {repository && <a href={repository}>The source of hbsim</a>}
+        </footer>
+      )}
     </div>
   );
 }
 
-render(<Page />, document.getElementById("page") as HTMLElement);
+// The page has shown the essay without this script until now.
+const root = document.getElementById("page") as HTMLElement;
+root.replaceChildren();
+render(<Page />, root);

@@ -4,13 +4,27 @@
 declare module "report-charts" {
   export function drawChart(container: HTMLElement, drawing: unknown, width: number): void;
   export function formatDuration(seconds: number, digits?: number): string;
+  export function formatByteRate(bytesPerSecond: number, digits: number): string;
   export const CONDITIONS: Record<import("./engine/types").Condition, { name: string; fill: () => string }>;
+  export const FALSE_POSITIVE: { colour: string; fill: () => string };
 }
 
 /** The engine, with gzip and Base64. */
 declare module "engine-bytes" {
   const bytes: string;
   export default bytes;
+}
+
+/** The results that `scripts/answers.ts` has computed: pairs of a call and its result as JSON, with gzip and Base64. */
+declare module "prepared-answers" {
+  const answers: string;
+  export default answers;
+}
+
+/** Where the page leads to. An address that the build does not know is empty. */
+declare module "addresses" {
+  export const documents: string;
+  export const repository: string;
 }
 
 /** What wasm-bindgen writes for `engine/src/lib.rs`. */

@@ -4,6 +4,7 @@ use std::ops::ControlFlow;
 
 use hbsim::{ConditionsInput, Error, InputFile, Report, Request, ScenarioInput, Session};
 use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
 use wasm_bindgen::prelude::wasm_bindgen;
 
 /// What a tab of a browser can be expected to have.
@@ -34,7 +35,7 @@ enum Call {
 struct Answer<'a> {
     report: &'a Report,
     /// What `--format json` prints.
-    json: String,
+    data: Box<RawValue>,
     html: Option<String>,
     csv: Option<String>,
 }
@@ -71,7 +72,8 @@ fn answer(request: &Request, with_files: bool) -> Result<String, Error> {
     });
     let report = &session.answer(request)?;
     let (html, csv) = with_files.then(|| (report.to_html(), report.to_csv(false))).unzip();
-    Ok(to_json(&Answer { report, json: report.to_json(), html, csv }))
+    let data = RawValue::from_string(report.to_json()).expect("a report writes valid JSON");
+    Ok(to_json(&Answer { report, data, html, csv }))
 }
 
 fn to_json(value: &impl Serialize) -> String {

@@ -1,50 +1,66 @@
 // The engine in a worker. Calls are answered one after the other.
 
-import packedBytes from "engine-bytes";
-import { gunzipSync } from "fflate";
-import type { Failure } from "./types";
-import type { Reply } from "./worker";
+import code from "engine-bytes";
+import packedAnswers from "prepared-answers";
+import { unpack } from "./packed";
+import type { Call, Failure } from "./types";
+import type { Order, Reply } from "./worker";
 import EngineWorker from "./worker?worker&inline";
 
 /** A call that is no longer wanted may finish within this time. Then its worker is replaced. */
 const GRACE_MS = 400;
+/** The race needs four results again when the visitor chooses another fault. */
+const REMEMBERED_RESULTS = 12;
 
-const bytes = gunzipSync(Uint8Array.from(atob(packedBytes), (character) => character.charCodeAt(0)));
+/** The results that the build has computed, by their calls as JSON. */
+const prepared: Map<string, unknown> = new Map(JSON.parse(new TextDecoder().decode(unpack(packedAnswers))));
 
-export interface Job {
+export const isPrepared = (call: Call) => prepared.has(JSON.stringify(call));
+
+interface Job {
   /** The call as JSON. */
   call: string;
   onProgress(share: number): void;
-  onResult(json: string): void;
-  onFailure(failure: Failure): void;
+  resolve(result: unknown): void;
+  reject(failure: Failure): void;
 }
 
 export class Engine {
-  #worker = this.#startWorker();
+  #worker: Worker | undefined;
   #waiting: Job[] = [];
   #running: Job | undefined;
+  #remembered: [string, unknown][] = [];
 
-  /** Adds a job. Returns the function that cancels it. */
-  start(job: Job): () => void {
-    this.#waiting.push(job);
-    this.#runNext();
-    return () => {
-      this.#waiting = this.#waiting.filter((other) => other !== job);
-      setTimeout(() => this.#running === job && this.#replaceWorker(), GRACE_MS);
-    };
+  /** Answers a call, or fails with a `Failure`. After the signal, it may never do either. */
+  async send<Result>(question: Call, signal: AbortSignal, onProgress = (_share: number) => {}): Promise<Result> {
+    const call = JSON.stringify(question);
+    const known = prepared.get(call) ?? this.#remembered.find(([other]) => other === call)?.[1];
+    if (known) return known as Result;
+    return new Promise((resolve, reject) => {
+      if (signal.aborted) return;
+      const job = { call, onProgress, resolve, reject } as Job;
+      signal.addEventListener("abort", () => this.#cancel(job));
+      this.#waiting.push(job);
+      this.#runNext();
+    });
+  }
+
+  #cancel(job: Job) {
+    this.#waiting = this.#waiting.filter((other) => other !== job);
+    setTimeout(() => this.#running === job && this.#replaceWorker(), GRACE_MS);
   }
 
   #startWorker(): Worker {
     const worker = new EngineWorker();
     worker.onmessage = ({ data }) => this.#receive(data);
     worker.onerror = ({ message }) => this.#receive({ crash: message });
-    worker.postMessage(bytes);
+    worker.postMessage({ code } satisfies Order);
     return worker;
   }
 
   #replaceWorker() {
-    this.#worker.onmessage = null;
-    this.#worker.terminate();
+    if (this.#worker) this.#worker.onmessage = null;
+    this.#worker?.terminate();
     this.#worker = this.#startWorker();
     this.#running = undefined;
     this.#runNext();
@@ -53,7 +69,9 @@ export class Engine {
   #runNext() {
     if (this.#running) return;
     this.#running = this.#waiting.shift();
-    if (this.#running) this.#worker.postMessage(this.#running.call);
+    if (!this.#running) return;
+    this.#worker ??= this.#startWorker();
+    this.#worker.postMessage({ call: this.#running.call } satisfies Order);
   }
 
   #receive(reply: Reply) {
@@ -62,17 +80,20 @@ export class Engine {
     if ("progress" in reply) return job.onProgress(reply.progress);
     if ("crash" in reply) {
       const message = `The engine stopped (${reply.crash}). Try fewer nodes or a shorter run, or use the command line.`;
-      job.onFailure({ message, diagnostics: [] });
+      job.reject({ message, diagnostics: [] });
       return this.#replaceWorker();
     }
-    if ("result" in reply) job.onResult(reply.result);
-    else job.onFailure(JSON.parse(reply.failure));
+    if ("result" in reply) {
+      const result = JSON.parse(reply.result);
+      this.#remembered = [...this.#remembered.slice(1 - REMEMBERED_RESULTS), [job.call, result]];
+      job.resolve(result);
+    } else job.reject(JSON.parse(reply.failure));
     this.#running = undefined;
     this.#runNext();
   }
 }
 
-/** For the picture, which follows each move of a slider. */
+/** For pictures that follow each move of a slider. */
 export const quick = new Engine();
-/** For statistics and searches. */
+/** For statistics, searches and large clusters. */
 export const slow = new Engine();

@@ -1,8 +1,8 @@
 // Asks the engine again whenever a question changes. The last answer stays until the next one arrives.
 
-import { useEffect, useState } from "preact/hooks";
-import { type Engine, quick, slow } from "./engine";
-import type { Answer, Conditions, Failure, Logs, Request, ScenarioInput } from "./types";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { type Engine, isPrepared, quick, slow } from "./engine";
+import type { Answer, Ask, Call, Conditions, Failure, Logs, Request, ScenarioInput } from "./types";
 
 /** Long jobs wait this long for further changes. */
 const SETTLE_MS = 250;
@@ -20,97 +20,96 @@ export interface Asked<T> {
 }
 
 interface Outcome<T> {
-  call: string | null;
+  key: string | null;
   latest?: T;
   failure?: Failure;
 }
 
-/** Without a question, the last result stays as an outdated one. */
-function useCall<T>(engine: Engine, question: object | null, read: (json: string) => T): Asked<T> {
-  const call = question && JSON.stringify(question);
-  const [outcome, setOutcome] = useState<Outcome<T>>({ call: null });
+type Send = <Result>(call: Call) => Promise<Result>;
+
+/** Runs a task whenever its key changes. Without a key, the last result stays as an outdated one. */
+function useTask<T>(engine: Engine, key: string | null, task: (send: Send) => Promise<T>): Asked<T> {
+  const [outcome, setOutcome] = useState<Outcome<T>>({ key: null });
   const [progress, setProgress] = useState(0);
   const [cancelled, setCancelled] = useState<string | null>(null);
-  const isCancelled = call !== null && call === cancelled;
-  const isAnswered = call !== null && call === outcome.call;
+  const isCancelled = key !== null && key === cancelled;
+  const isAnswered = key !== null && key === outcome.key;
+  const latestTask = useRef(task);
+  latestTask.current = task;
 
-  useEffect(() => {
-    if (call === null || isCancelled || isAnswered) return;
-    let isWanted = true;
-    let stop = () => {};
-    const start = () => {
-      stop = engine.start({
-        call,
-        onProgress: (share) => isWanted && setProgress(share),
-        onResult: (json) => isWanted && setOutcome({ call, latest: read(json) }),
-        onFailure: (failure) => isWanted && setOutcome(({ latest }) => ({ call, latest, failure })),
-      });
+  // A plain effect would lose a frame before the engine starts.
+  useLayoutEffect(() => {
+    if (key === null || isCancelled || isAnswered) return;
+    const wanted = new AbortController();
+    const { signal } = wanted;
+    const settled = new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
+    const send: Send = async (call) => {
+      if (engine === slow && !isPrepared(call)) await settled;
+      return engine.send(call, signal, (share) => signal.aborted || setProgress(share));
     };
     setProgress(0);
-    const timer = setTimeout(start, engine === slow ? SETTLE_MS : 0);
-    return () => {
-      isWanted = false;
-      clearTimeout(timer);
-      stop();
-    };
-  }, [engine, read, call, isCancelled, isAnswered]);
+    latestTask.current(send).then(
+      (latest) => signal.aborted || setOutcome({ key, latest }),
+      (failure: Failure) => signal.aborted || setOutcome(({ latest }) => ({ key, latest, failure })),
+    );
+    return () => wanted.abort();
+  }, [engine, key, isCancelled, isAnswered]);
 
   return {
     latest: outcome.latest,
     fresh: isAnswered && !outcome.failure ? outcome.latest : undefined,
     failure: isAnswered ? outcome.failure : undefined,
-    isBusy: call !== null && !isAnswered && !isCancelled,
+    isBusy: key !== null && !isAnswered && !isCancelled,
     isCancelled,
     progress,
-    cancel: () => setCancelled(call),
+    cancel: () => setCancelled(key),
     retry: () => setCancelled(null),
   };
 }
 
-function readAnswer<Data>(json: string): Answer<Data> {
-  const { json: data, ...answer } = JSON.parse(json);
-  return { ...answer, data: JSON.parse(data) };
+function useCall<T>(engine: Engine, call: Call | null): Asked<T> {
+  return useTask(engine, call && JSON.stringify(call), (send) => send<T>(call as Call));
+}
+
+/** For a result that needs several answers. It must depend on nothing but the key. */
+export function useSimulation<T>(engine: Engine, key: string | null, simulate: (ask: Ask) => Promise<T>): Asked<T> {
+  return useTask(engine, key, (send) => simulate((request) => send({ answer: request })));
 }
 
 export function useAnswer<Data>(engine: Engine, request: Request | null | undefined): Asked<Answer<Data>> {
-  return useCall(engine, request ? { answer: request } : null, readAnswer<Data>);
+  return useCall(engine, request ? { answer: request } : null);
 }
 
 /** An answer with its HTML report and its CSV. */
 export function useAnswerWithFiles(request: Request | null | undefined): Asked<Answer> {
-  return useCall(slow, request ? { answer_with_files: request } : null, readAnswer);
+  return useCall(slow, request ? { answer_with_files: request } : null);
 }
 
 export function useBuiltIn(name: string): Asked<ScenarioInput> {
-  return useCall(quick, { built_in: name }, JSON.parse);
+  return useCall(quick, { built_in: name });
 }
 
 export function useMeasured(logs: Logs | null): Asked<Conditions> {
-  return useCall(quick, logs && { measure: logs }, JSON.parse);
+  return useCall(quick, logs && { measure: logs });
 }
 
 /** The answers to several requests, as they arrive. That of a request that fails is `null`. */
 export function useAnswers<Data>(engine: Engine, requests: Request[]): (Answer<Data> | null | undefined)[] {
-  const calls = requests.map((request) => JSON.stringify({ answer: request }));
-  const [answers, setAnswers] = useState<Record<string, Answer<Data> | null>>({});
-  const all = JSON.stringify(calls);
+  const key = JSON.stringify(requests);
+  const [known, setKnown] = useState<{ key: string; answers: (Answer<Data> | null)[] }>({ key, answers: [] });
   useEffect(() => {
-    const calls: string[] = JSON.parse(all);
-    let stops: (() => void)[] = [];
-    const keep = (call: string) => (json?: string) =>
-      setAnswers((known) => {
-        const wanted = Object.entries(known).filter(([other]) => calls.includes(other));
-        return { ...Object.fromEntries(wanted), [call]: json ? readAnswer<Data>(json) : null };
-      });
-    const timer = setTimeout(() => {
-      stops = calls.map((call) =>
-        engine.start({ call, onResult: keep(call), onProgress() {}, onFailure: () => keep(call)() }),
-      );
+    const wanted = new AbortController();
+    const timer = setTimeout(async () => {
+      const answers: (Answer<Data> | null)[] = [];
+      for (const answer of JSON.parse(key) as Request[]) {
+        answers.push(await engine.send<Answer<Data>>({ answer }, wanted.signal).catch(() => null));
+        if (!wanted.signal.aborted) setKnown({ key, answers: [...answers] });
+      }
     }, SETTLE_MS);
     return () => {
       clearTimeout(timer);
-      for (const stop of stops) stop();
+      wanted.abort();
     };
-  }, [engine, all]);
-  return calls.map((call) => answers[call]);
+  }, [engine, key]);
+  return requests.map((_, index) => (known.key === key ? known.answers[index] : undefined));
 }

@@ -89,6 +89,12 @@ export interface Answer<Data = unknown> {
   csv: string | null;
 }
 
+/** What the engine can be asked. */
+export type Call = { answer: Request } | { answer_with_files: Request } | { built_in: string } | { measure: Logs };
+
+/** Has a request answered, in whatever way the engine runs. */
+export type Ask = <Data>(request: Request) => Promise<Answer<Data>>;
+
 export interface BuiltIn {
   name: string;
   kind: "scenario" | "sweep" | "system";
@@ -107,6 +113,8 @@ export interface Parameter {
 export interface Description {
   engine: number;
   about: string;
+  notice: string;
+  try: string;
   resolved: string;
   evidence: string;
   nodes: number;
@@ -136,13 +144,38 @@ export interface Opinion extends Period {
   wrong: boolean;
 }
 
+export interface Verdict extends Period {
+  wrong: boolean;
+}
+
 export interface Node {
   name: string;
-  is_member: boolean;
+  role: "member" | "monitor" | "coordinator" | "global";
+  region?: string;
   is_detailed: boolean;
   states: State[];
+  verdicts: Verdict[];
   opinions: Opinion[];
+  waits?: number[];
 }
+
+export interface Message {
+  from: string;
+  to: string;
+  kind: string;
+  sent: number;
+  at: number;
+  is_lost: boolean;
+}
+
+export interface Routing {
+  to_leader: boolean;
+  has_standbys: boolean;
+  follow_verdicts_after: number | null;
+}
+
+/** Results by the names of their columns. Those without a value are missing. */
+export type Metrics = Partial<Record<string, number>>;
 
 export interface Heartbeat {
   observer: string;
@@ -163,10 +196,14 @@ export interface Recording extends Period {
   digest: string;
   is_whole_run: boolean;
   interval: number;
-  detection: number | null;
-  false_positives: number;
+  metrics: Metrics;
+  busiest_node: string | null;
+  has_fixed_links: boolean;
+  clients: Routing | null;
+  members: number;
   nodes: Node[];
-  messages: { from: string; to: string; sent: number; is_lost: boolean }[];
+  message_share: number;
+  messages: Message[];
   heartbeats: Heartbeat[];
   rumours: { from: string; to: string; subject: string; at: number }[];
   wrong_opinions: WrongOpinion[];

@@ -1,0 +1,71 @@
+// The figures about what verdicts do to requests.
+
+import type { Metrics } from "../../engine/types";
+import { counted, formatRoughly } from "../../parts/words";
+import { choice, type Figure, runOf, scenarioFile, sweepOf, timeouts } from "../figure";
+
+const TIMEOUTS = timeouts([2, 3, 4, 6, 8, 12, 16, 22, 30], 3);
+
+/** The mean of the failed requests in a run, of all causes or of one. */
+export const failedIn = (row: Metrics, cause = "") => (row[`failed_requests${cause}`] ?? 0) / (row.replications ?? 1);
+
+export const clients: Figure = {
+  name: "clients",
+  title: "Both mistakes cost requests",
+  scenario: scenarioFile("clients"),
+  shows: ["cluster", "chart"],
+  controls: [TIMEOUTS],
+  async simulate(scenario, ask, { timeout }) {
+    const [run, rows] = [await runOf(scenario, ask), await sweepOf(scenario, TIMEOUTS, ask)];
+    const chosen = rows.find((row) => row.timeout_s === Number(timeout)) ?? {};
+    const [all, wrong] = ["", "_false_positive"].map((cause) => formatRoughly(failedIn(chosen, cause)));
+    const sentence = `With ${timeout} s, about ${all} requests fail in two minutes. Restarts after false positives cause ${wrong} of them.`;
+    const curve = (name: string, cause: string, colour: string) => {
+      const points = rows.map((row) => [row.timeout_s, failedIn(row, cause)]);
+      return { name, colour, points, band: [], upper_limits: [] };
+    };
+    const drawing = {
+      kind: "curves",
+      x: { label: "timeout", unit: "seconds", logarithmic: false },
+      y: { label: "", unit: "number", logarithmic: false },
+      curves: [
+        curve("all", "", "var(--ink)"),
+        curve("crash", "_crash", "var(--dead)"),
+        curve("false positives", "_false_positive", "var(--false-positive)"),
+      ],
+      vertical_lines: [{ at: Number(timeout), label: `${timeout} s` }],
+    };
+    return {
+      sentence,
+      runs: [run],
+      rows,
+      playback: { from: 5, until: 65, speed: 3, still: 11 },
+      chart: { title: `Failed requests: the mean of ${chosen.replications} such runs`, summary: sentence, drawing },
+    };
+  },
+};
+
+export const cascade: Figure = {
+  name: "cascade",
+  title: "The health check causes the outage",
+  scenario: scenarioFile("cascade"),
+  shows: ["cluster"],
+  controls: [
+    choice("cure", "cure", {
+      none: ["no cure"],
+      timeout: ["a longer timeout", "topology.probe_timeout=10s"],
+      shallow: ["a shallow check", "topology.answered_by=process"],
+      spare: ["a spare node", "cluster.nodes=4"],
+      limit: ["a limit on removals", "verdict.limit.rate=1/h"],
+    }),
+  ],
+  async simulate(scenario, ask) {
+    const run = await runOf(scenario, ask);
+    const { nodes, metrics, until } = run.recording;
+    const removed = nodes.filter((node) => node.verdicts.length > 0).length;
+    const failed = formatRoughly(100 * (1 - (metrics.availability ?? 1)));
+    const end = metrics.unrecovered_runs ? "The cluster does not recover." : "Then the cluster works again.";
+    const sentence = `One pause takes ${counted(removed, "node")} out of service, and ${failed} % of the requests fail. ${end}`;
+    return { sentence, runs: [run], playback: { from: 0, until, speed: 3, still: 19 } };
+  },
+};

@@ -1,0 +1,126 @@
+// Four topologies with the same crash. The rows of results are those of `hbsim compare --topologies`.
+
+import { formatByteRate } from "report-charts";
+import type { Ask, Recording, ScenarioInput } from "../../engine/types";
+import { counted, formatCount, formatRoughly } from "../../parts/words";
+import { choice, duration, type Figure, type Run, runOf, scenarioFile, slider, withSettings } from "../figure";
+import { regionsOf } from "./topologies";
+
+/** As in the comparison: √N regions share the load best, but a picture has room for no more than these. */
+const MAX_REGIONS = 20;
+
+/** The changes that give the scenario each topology. */
+const TOPOLOGIES: Record<string, (nodes: number) => string[]> = {
+  centralized: (nodes) => [`cluster.nodes=${nodes}`],
+  pull: (nodes) => [`cluster.nodes=${nodes}`, "topology.kind=pull"],
+  gossip: (nodes) => [`cluster.nodes=${nodes}`, "topology.kind=gossip", "topology.verdict_by=majority"],
+  hierarchical: (nodes) => [
+    regionsOf(nodes, Math.min(MAX_REGIONS, Math.round(Math.sqrt(nodes)))),
+    "topology.kind=hierarchical",
+  ],
+};
+
+/** As in race.toml. */
+const CRASH_AT_S = 4;
+/** The partition cuts off one node in this many. */
+const CUT_OFF_ONE_IN = 5;
+
+interface Row {
+  name: string;
+  /** More is worse. What has not happened by the end is infinite. */
+  of(recording: Recording): number;
+  format(value: number): string;
+}
+
+const time = (seconds: number) => (Number.isFinite(seconds) ? duration(seconds) : "not yet");
+
+export const ROWS: Row[] = [
+  { name: "first knows", of: ({ metrics }) => metrics.detection_first_s_mean ?? Infinity, format: time },
+  { name: "all observers know", of: ({ metrics }) => metrics.detection_all_s_mean ?? Infinity, format: time },
+  { name: "crashes missed", of: ({ metrics }) => metrics.undetected ?? 0, format: formatCount },
+  { name: "false positives", of: ({ metrics }) => metrics.false_positives ?? 0, format: formatCount },
+  {
+    name: "busiest node, messages",
+    of: ({ metrics }) => metrics.busiest_node_messages_per_s ?? 0,
+    format: (rate) => `${formatRoughly(rate)}/s`,
+  },
+  { name: "all traffic", of: ({ metrics }) => metrics.bytes_per_s ?? 0, format: (rate) => formatByteRate(rate, 2) },
+  { name: "extra nodes", of: ({ nodes, members }) => nodes.length - members, format: formatCount },
+];
+
+/** A value only counts as the worst if it exceeds the best by this factor. One run cannot show smaller differences. */
+const CLEARLY_WORSE = 1.2;
+
+function withFacts(run: Run, all: Run[]): Run {
+  const facts = ROWS.map(({ name, of, format }) => {
+    const [value, values] = [of(run.recording), all.map(({ recording }) => of(recording))];
+    const isWorst = value * CLEARLY_WORSE >= Math.max(...values) && value > CLEARLY_WORSE * Math.min(...values);
+    return { name, text: format(value), isWorst };
+  });
+  return { ...run, facts };
+}
+
+/** The node `n3` crashes in any case. The busiest one crashes before it, and the partition begins with it. */
+async function runWith(fault: string | undefined, scenario: ScenarioInput, nodes: number, ask: Ask): Promise<Run> {
+  const add = (fault: string) => runOf(withSettings(scenario, [`faults.1={${fault}}`]), ask);
+  if (fault === "split") {
+    return add(
+      `kind="partition",isolate="n${nodes - nodes / CUT_OFF_ONE_IN}..n${nodes - 1}",at="${CRASH_AT_S}s",for="16s"`,
+    );
+  }
+  const plain = await runOf(scenario, ask);
+  return fault === "busiest"
+    ? add(`kind="crash",nodes="${plain.recording.busiest_node}",at="${CRASH_AT_S - 1}s"`)
+    : plain;
+}
+
+const listOf = (names: string[]) => new Intl.ListFormat("en").format(names);
+
+function sentenceOf(fault: string | undefined, runs: Run[]): string {
+  const metricsOf = (title: string) => runs.find((run) => run.title === title)?.recording.metrics ?? {};
+  if (fault === "busiest") {
+    const blind = runs.filter((run) => run.recording.metrics.undetected).map((run) => run.title ?? "");
+    return `The busiest node crashes, and then another. With ${listOf(blind)}, nobody notices the second crash.`;
+  }
+  const [central, gossip] = [metricsOf("centralized"), metricsOf("gossip")];
+  if (fault === "split") {
+    return (
+      `A fifth of the nodes is cut off. One monitor has ${counted(central.false_positives ?? 0, "false positive")}, ` +
+      `and gossip has ${formatCount(gossip.false_positives ?? 0)}.`
+    );
+  }
+  const [many, few] = [central, gossip].map((metrics) => formatRoughly(metrics.busiest_node_messages_per_s ?? 0));
+  return (
+    `One monitor knows after ${duration(central.detection_all_s_mean)}, and handles ${many} messages a second. ` +
+    `With gossip, no node handles more than ${few}, and the last one knows after ${duration(gossip.detection_all_s_mean)}.`
+  );
+}
+
+export const race: Figure = {
+  name: "race",
+  title: "The race",
+  scenario: scenarioFile("race"),
+  shows: ["race"],
+  controls: [
+    slider("nodes", [10, 20, 50, 100, 200, 500, 1000, 2000, 5000], 200, (count) => [formatCount(count)]),
+    choice("fault", "what happens", {
+      crash: ["Crash a node"],
+      busiest: ["Crash the busiest node"],
+      split: ["Split the network"],
+    }),
+  ],
+  async simulate(scenario, ask, values) {
+    const nodes = Number(values.nodes);
+    const started = Object.entries(TOPOLOGIES).map(async ([title, settings]) => ({
+      ...(await runWith(values.fault, withSettings(scenario, settings(nodes)), nodes, ask)),
+      title,
+    }));
+    const runs = await Promise.all(started);
+    const slowest = Math.max(...runs.map(({ recording }) => recording.metrics.detection_majority_s_mean ?? 0));
+    return {
+      sentence: sentenceOf(values.fault, runs),
+      runs: runs.map((run) => withFacts(run, runs)),
+      playback: { from: 2, until: 19.5, speed: 1.5, still: CRASH_AT_S + slowest + 0.01 },
+    };
+  },
+};

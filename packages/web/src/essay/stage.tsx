@@ -1,0 +1,125 @@
+// The pictures of a figure.
+
+import { useMemo, useState } from "preact/hooks";
+import type { Node, Recording, WrongOpinion } from "../engine/types";
+import { Legend, type MarkName } from "../parts/marks";
+import { ChartView } from "../parts/report";
+import { Cluster, clusterMarks, SampleNote } from "../picture/cluster";
+import { Lanes } from "../picture/lanes";
+import { isMember, observersOf } from "../picture/moment";
+import { Why } from "../picture/why";
+import type { Figure, Run, Scene } from "./figure";
+import { Game } from "./game";
+
+/** A message is seen for this many real seconds, but never for so long that a probe meets the next one. */
+const TRAVEL_S = 0.55;
+const MAX_TRAVEL_INTERVALS = 0.5;
+/** The lanes are this much higher than the timeout, so that a ramp visibly crosses the line. */
+const ABOVE_TIMEOUT = 1.25;
+/** Short timeouts share one scale, so that their line moves with the slider. */
+const MIN_SCALE_S = 4.5;
+
+interface Props {
+  figure: Figure;
+  scene: Scene;
+  /** A figure that does not move has no time. */
+  time?: number;
+  isOnScreen: boolean;
+}
+
+export function Stage({ figure: { shows }, scene, time, isOnScreen }: Props) {
+  const { runs, playback, chart } = scene;
+  const [run] = runs;
+  const marks = useMemo(() => marksOf(shows, runs), [shows, runs]);
+  const chartView = useMemo(() => chart && <ChartView chart={chart} />, [chart]);
+  const cluster = ({ recording }: Run) => (
+    <Cluster
+      recording={recording}
+      time={time ?? 0}
+      travel={Math.min(TRAVEL_S * (playback?.speed ?? 1), MAX_TRAVEL_INTERVALS * recording.interval)}
+    />
+  );
+  if (run && shows.includes("game")) {
+    return <Game recording={run.recording} preview={playback?.still ?? 0} isOnScreen={isOnScreen} />;
+  }
+  return (
+    <>
+      {shows.includes("race") &&
+        runs.map((run) => (
+          <div class="racer">
+            <b>{run.title}</b>
+            {cluster(run)}
+            <SampleNote recording={run.recording} />
+            <dl>
+              {run.facts?.map(({ name, text, isWorst }) => (
+                <div>
+                  <dt>{name}</dt>
+                  <dd>{isWorst ? <strong>{text}</strong> : text}</dd>
+                </div>
+              ))}
+            </dl>
+          </div>
+        ))}
+      {run && shows.includes("cluster") && (
+        <div>
+          {cluster(run)}
+          <SampleNote recording={run.recording} />
+        </div>
+      )}
+      {run && shows.includes("lanes") && <WholeRun run={run} time={time} />}
+      {chartView}
+      {marks.length > 0 && <Legend marks={marks} />}
+    </>
+  );
+}
+
+function marksOf(shows: Figure["shows"], runs: Run[]): MarkName[] {
+  const recordings = runs.map((run) => run.recording);
+  const ofCluster = clusterMarks(recordings);
+  if (!shows.includes("lanes")) return runs.length ? ofCluster : [];
+  const hasLoss = recordings.some(({ messages }) => messages.some((message) => message.is_lost));
+  // The lanes name the faults themselves.
+  const verdicts = ofCluster.filter((name) => name === "declared dead" || name === "false positive");
+  return ["silence", "timeout line", ...(hasLoss ? (["lost"] as const) : []), ...verdicts];
+}
+
+const longestTimeout = ({ heartbeats }: Recording) => Math.max(...heartbeats.map(({ at, deadline }) => deadline - at));
+
+/** The lanes of all nodes from the start to the end. Each false positive can be explained. */
+function WholeRun({ run: { recording, scenario }, time }: { run: Run; time?: number }) {
+  const [asked, setAsked] = useState<WrongOpinion>();
+  const explained = recording.wrong_opinions.find((opinion) => opinion === asked);
+  const view = useMemo(
+    () => ({
+      nodes: recording.nodes.filter(isMember),
+      observer: observersOf(recording)[0],
+      scale: Math.max(MIN_SCALE_S, ABOVE_TIMEOUT * longestTimeout(recording)),
+    }),
+    [recording],
+  );
+  /** Each further click goes on to the next false positive of the node. */
+  const aside = (node: Node) => {
+    const own = recording.wrong_opinions.filter(({ subject }) => subject === node.name);
+    const next = own.find(({ at }) => explained?.subject === node.name && at > explained.at) ?? own[0];
+    return (
+      next && (
+        <button type="button" aria-label={`Why was ${node.name} declared dead?`} onClick={() => setAsked(next)}>
+          Why?
+        </button>
+      )
+    );
+  };
+  return (
+    <>
+      <Lanes
+        {...{ recording, aside, ...view }}
+        shown={recording}
+        now={time ?? recording.until}
+        highlight={explained}
+        showsTruth
+        showsTimeout
+      />
+      {explained && <Why scenario={scenario} opinion={explained} onClose={() => setAsked(undefined)} />}
+    </>
+  );
+}
