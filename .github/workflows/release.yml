@@ -58,27 +58,6 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
 
-  playground:
-    needs: publish
-    runs-on: ubuntu-latest
-    permissions:
-      pages: write
-      id-token: write
-    environment:
-      name: github-pages
-      url: ${{ steps.deploy.outputs.page_url }}
-    steps:
-      - uses: actions/download-artifact@v5
-        with:
-          name: dist
-          path: dist
-      - run: mkdir site && cp dist/playground.html site/index.html
-      - uses: actions/upload-pages-artifact@v4
-        with:
-          path: site
-      - id: deploy
-        uses: actions/deploy-pages@v4
-
   registries:
     needs: publish
     # CONTRIBUTING.md says what the registries need first.

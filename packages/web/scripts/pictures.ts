@@ -1,0 +1,82 @@
+// Makes the pictures of the playground and of a report in docs/pictures. It needs the built page, Chromium and ffmpeg.
+
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { chromium } from "@playwright/test";
+
+const PICTURES = "../../docs/pictures";
+const RACE = `${pathToFileURL("dist/playground.html")}#/learn?figure=race&set=nodes=500&embed=1`;
+/** The size that previews of links have. */
+const VIEWPORT = { width: 1200, height: 630 };
+/** The answer of the report, and its main chart. */
+const REPORT_VIEWPORT = { width: 1000, height: 700 };
+const FRAMES_PER_S = 8;
+/** From a little before the crash until all nodes know of it, in seconds of the animation. */
+const LENGTH_S = 9.5;
+/** By then, half of the gossiping nodes know. */
+const STILL_S = 7.75;
+const [WIDTH, COLOURS] = [900, 24];
+/** A README should load at once. */
+const MAX_BYTES = 1_500_000;
+
+function program(name: string): string {
+  try {
+    return execFileSync("which", [name], { encoding: "utf8" }).trim();
+  } catch {
+    throw new Error(`${name} is missing; install the package ${name}`);
+  }
+}
+
+const [frames, ffmpeg] = [mkdtempSync(join(tmpdir(), "race-")), program("ffmpeg")];
+const browser = await chromium.launch({ executablePath: program("chromium") });
+const page = await browser.newPage({ viewport: VIEWPORT, reducedMotion: "reduce" });
+await page.clock.install();
+await page.goto(RACE);
+await page.locator(".fresh canvas").first().waitFor();
+await page.addStyleTag({
+  content:
+    ".sample, .tools, .racer dl > :nth-child(3), .racer dl > :nth-child(4) { display: none } .slide .shows-race { --cluster-height: 17rem }",
+});
+// From here on, time only passes between two frames. So each run makes the same pictures.
+await page.clock.pauseAt(Date.now() + 60_000);
+await page.getByRole("button", { name: /^Play/, includeHidden: true }).dispatchEvent("click");
+for (let frame = 0; frame < LENGTH_S * FRAMES_PER_S; frame++) {
+  await page.clock.runFor(1000 / FRAMES_PER_S);
+  await page.locator(".stage").screenshot({ path: join(frames, `${frame}.png`) });
+  if (frame === STILL_S * FRAMES_PER_S) await page.screenshot({ path: join(PICTURES, "playground.png") });
+}
+
+const report = join(frames, "report.html");
+execFileSync("cargo", ["run", "--quiet", "--release", "--", "run", "split-brain", "--report", report], {
+  cwd: "../..",
+});
+for (const colorScheme of ["light", "dark"] as const) {
+  const sheet = await browser.newPage({ viewport: REPORT_VIEWPORT, colorScheme });
+  await sheet.goto(pathToFileURL(report).href);
+  await sheet.screenshot({ path: join(PICTURES, `report-${colorScheme}.png`) });
+}
+await browser.close();
+
+const animation = join(PICTURES, "race.gif");
+const filter =
+  `scale=${WIDTH}:-1:flags=area,split[frames][all];[all]palettegen=max_colors=${COLOURS}[colours];` +
+  "[frames][colours]paletteuse=dither=none";
+execFileSync(ffmpeg, [
+  "-v",
+  "error",
+  "-y",
+  "-framerate",
+  `${FRAMES_PER_S}`,
+  "-i",
+  join(frames, "%d.png"),
+  "-vf",
+  filter,
+  animation,
+]);
+rmSync(frames, { recursive: true });
+const { size } = statSync(animation);
+if (size > MAX_BYTES) throw new Error(`${animation} has ${size} bytes; use fewer frames or colours`);
+console.log(`wrote ${animation} with ${size} bytes`);
