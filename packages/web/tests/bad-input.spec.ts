@@ -25,19 +25,27 @@ for (const [hash, message] of [
 
 for (const [hash, message] of [
   [`#/explore?scenario=${HTML}`, "there is no scenario </script>"],
-  [`#/learn?lesson=2&set=${HTML}`, "--set </script>"],
+  [`#/explore?scenario=game&set=${HTML}`, "--set </script>"],
+  [`#/learn?figure=${HTML}`, "There is no figure “</script>"],
   [`#/tune?detect=${HTML}`, '"detect" is not a number'],
   ["#/explore?scenario=game&window=9,1", "is not a part of the run"],
   ["#/explore?scenario=gossip&nodes=1000000", /memory|events/],
-  ["#/learn?lesson=5&nodes=1000000", /memory|events/],
 ] as const) {
   test(`the link ${hash} gets an error`, async ({ page }) => {
     await open(page, hash);
     await expect(page.getByRole("alert").first()).toContainText(message);
-    await open(page, "#/learn?guess=skip");
+    await open(page, "#/explore?scenario=game");
     await expect(score(page)).toContainText(", 3 false positives");
   });
 }
+
+test("a link can only give a figure the values of its controls", async ({ page }) => {
+  await open(
+    page,
+    `#/learn?figure=race&nodes=1000000&set=nodes=1000000&set=cluster.nodes=1000000&set=fault=${HTML}&at=${HTML}`,
+  );
+  await expect(page.locator(".sentence")).toContainText("handles 200 messages a second");
+});
 
 test("a long simulation waits for permission", async ({ page }) => {
   await open(page, "#/explore?scenario=first&nodes=100000");

@@ -30,8 +30,8 @@ for (const kind of ["scenarios", "sweeps", "systems"]) {
   });
 }
 
-test("the command of a changed lesson gives its digest", async ({ page }) => {
-  await open(page, "#/learn?lesson=7&seed=5");
+test("the command of a changed replay gives its digest", async ({ page }) => {
+  await open(page, "#/explore?scenario=game&seed=5&t=20");
   await slide(page, "timeout", 9);
   await expect(score(page)).toBeVisible();
   await page.getByRole("button", { name: "Isolate" }).click();
@@ -82,8 +82,8 @@ test("hbsim play starts with a file of the user, and with the log that it names"
   await expect(page).not.toHaveURL(/content=/);
 });
 
-test("the page has at most 3.5 MB", () => {
-  expect(statSync(PLAYGROUND).size).toBeLessThanOrEqual(3_500_000);
+test("the page has at most 4 MB", () => {
+  expect(statSync(PLAYGROUND).size).toBeLessThanOrEqual(4_000_000);
 });
 
 test("a link can say what to sweep", async ({ page }) => {

@@ -1,18 +1,10 @@
 // Each screen is accessible, and its picture and its task fit the first screen. This also takes the screenshots.
 
 import { expect } from "@playwright/test";
-import { expectAccessibleAndNarrow, open, screenshot, test, VIEWS } from "./support";
+import { expectAccessibleAndNarrow, FIGURES, open, screenshot, show, test, VIEWS } from "./support";
 
 /** Each screen with its link, and the last thing that must be on the first screen. */
 const SCREENS = [
-  ["game", "#/learn", ".lanes"],
-  ...[1, 2, 3, 4, 5, 6, 7].map((lesson) => [
-    `lesson-${lesson}`,
-    `#/learn?lesson=${lesson}&guess=skip`,
-    ".controls > *",
-  ]),
-  ["lesson-4-leaders", "#/learn?lesson=4&stage=2", ".controls > *"],
-  ["lesson-4-fencing", "#/learn?lesson=4&stage=3", ".controls > *"],
   ["tune", "#/tune?detect=40&false-positives=1&per=quarter", ".answer"],
   ["explore", "#/explore", ".lanes"],
   ["explore-report", "#/explore?tab=report", ".tabs ~ .result .row"],
@@ -24,7 +16,6 @@ for (const [name, hash, essential] of SCREENS) {
     await open(page, hash);
     await expect(page.locator(essential).first()).toBeVisible();
     await expect(page.locator("progress")).toHaveCount(0);
-    if (hash.includes("guess")) await expect(page.locator(".chart svg.plot")).toBeVisible();
     for (const view of VIEWS) {
       await page.setViewportSize(view);
       await page.emulateMedia(view);
@@ -32,5 +23,37 @@ for (const [name, hash, essential] of SCREENS) {
       await expectAccessibleAndNarrow(page);
       await screenshot(page, `playground-${name}-${view.name}`);
     }
+  });
+}
+
+test("essay", async ({ page }) => {
+  await page.emulateMedia({ reducedMotion: "reduce" });
+  await open(page);
+  for (const name of FIGURES) await show(page, name);
+  for (const view of VIEWS) {
+    await page.setViewportSize(view);
+    await page.emulateMedia(view);
+    await page.evaluate(() => scrollTo(0, 0));
+    await expect.soft(page.locator(".cluster").first(), view.name).toBeInViewport({ ratio: 1 });
+    await expectAccessibleAndNarrow(page);
+    await screenshot(page, `essay-${view.name}`);
+  }
+});
+
+for (const name of FIGURES) {
+  test(`the slide ${name} fits a projector`, async ({ page }) => {
+    await page.emulateMedia({ reducedMotion: "reduce" });
+    await open(page, `#/learn?figure=${name}`);
+    for (const size of [
+      { width: 1280, height: 720 },
+      { width: 1920, height: 1080 },
+    ]) {
+      await page.setViewportSize(size);
+      await show(page, name);
+      await page.evaluate(() => scrollTo(0, 0));
+      await expect.soft(page.locator(".sentence")).toBeInViewport({ ratio: 0.99, timeout: 5000 });
+    }
+    await expectAccessibleAndNarrow(page);
+    await screenshot(page, `slide-${name}`, false);
   });
 }

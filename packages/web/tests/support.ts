@@ -1,6 +1,7 @@
 // What all tests in the browser share.
 
 import { spawnSync } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { test as base, expect, type Page } from "@playwright/test";
@@ -77,4 +78,18 @@ export async function expectAccessibleAndNarrow(page: Page) {
     .locator("html")
     .evaluate(({ scrollWidth, clientWidth }) => ({ scrollWidth, clientWidth }));
   expect.soft(scrollWidth, "the page is wider than the screen").toBeLessThanOrEqual(clientWidth);
+}
+
+/** The names of the figures, in the order of the essay. */
+export const FIGURES = [
+  ...readFileSync(resolve(PROJECT, "packages/web/src/essay/essay.html"), "utf8").matchAll(/data-figure="(.+?)"/g),
+].map(([, name = ""]) => name);
+
+export const figure = (page: Page, name: string) => page.locator(`[data-figure="${name}"]`);
+
+/** Scrolls to a figure, and waits until it is up to date. */
+export async function show(page: Page, name: string) {
+  await figure(page, name).scrollIntoViewIfNeeded();
+  await expect(figure(page, name).locator(".stage.fresh :is(canvas, svg)").first()).toBeVisible();
+  return figure(page, name);
 }

@@ -66,3 +66,18 @@ test("a stall has an answer of its own, and no option of the command line is sho
   await expect(answer(page)).toContainText(/^Use max.poll.interval.ms=\d+\. /);
   await expect(page.locator(".tune")).not.toContainText(/--[a-z]/, { useInnerText: true });
 });
+
+test("a system has a readable title, and its first answer needs no search", async ({ page }) => {
+  await page.addInitScript(() => {
+    const post = Worker.prototype.postMessage;
+    Worker.prototype.postMessage = function (order) {
+      if (!order.call?.includes('"tune"')) post.call(this, order);
+    };
+  });
+  await open(page, "#/tune?scenario=zookeeper-session");
+  await expect(answer(page)).toContainText("is detected within");
+  await expect(page).toHaveTitle(/^ZooKeeper sessions: \S+ \| hbsim$/);
+  const titles = await page.getByLabel("System").locator("option").allTextContents();
+  expect(titles.filter((title) => title.length > 55)).toEqual([]);
+  expect(new Set(titles).size).toBe(titles.length);
+});

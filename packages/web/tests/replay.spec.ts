@@ -1,0 +1,103 @@
+// The replay in Explore.
+
+import { expect } from "@playwright/test";
+import { answer, open, score, slide, test } from "./support";
+
+test("a fault can be added, survives a reload, and can be undone", async ({ page }) => {
+  await open(page, "#/explore?scenario=gc-pauses&nodes=6");
+  await expect(score(page)).not.toContainText("Detection");
+  await page.getByLabel("Node", { exact: true }).selectOption("n3");
+  await page.getByRole("button", { name: "Crash", exact: true }).click();
+  await expect(score(page)).toContainText("Detection after");
+  const digest = await page.locator(".digest").textContent();
+  await expect(page).toHaveURL(/crash/);
+  await page.reload();
+  await expect(page.locator(".digest")).toHaveText(digest ?? "");
+  await page.getByRole("button", { name: "Undo" }).click();
+  await expect(score(page)).not.toContainText("Detection");
+});
+
+test("the advice of Why? removes that false positive", async ({ page }) => {
+  await open(page, "#/explore?scenario=game&t=28");
+  await page.getByRole("button", { name: "Why was n1 declared dead?" }).click();
+  await expect(page.locator(".why")).toContainText("because n1 was paused");
+  await page.getByRole("button", { name: /^Try detector.timeout/ }).click();
+  await expect(score(page)).toContainText(", 2 false positives");
+});
+
+test("the exercise of the lecture can be solved with the sliders", async ({ page }) => {
+  await open(page, "#/explore?scenario=interval-timeout&tab=replay");
+  await slide(page, "timeout", 5);
+  await expect(answer(page)).toContainText("4.5 s on average");
+  await expect(page).toHaveURL(/set=detector.timeout=5s/);
+  await expect(page.getByRole("alert")).toHaveCount(0);
+});
+
+test("a link to another moment moves the clock", async ({ page }) => {
+  await open(page, "#/explore?scenario=game&t=12");
+  await expect(page.locator(".time")).toHaveText("12.0 s");
+  await open(page, "#/explore?scenario=game&t=50");
+  await expect(page.locator(".time")).toHaveText("50.0 s");
+});
+
+test("a number can be typed while the time runs", async ({ page }) => {
+  await open(page, "#/explore?scenario=gc-pauses&nodes=6");
+  await page.getByRole("button", { name: "Play" }).click();
+  const field = page.getByLabel("timeout, as a number");
+  await field.selectText();
+  await field.pressSequentially("7.5\n", { delay: 100 });
+  await expect(page).toHaveURL(/detector.timeout=7.5s/);
+});
+
+test("without the truth, only the lanes remain", async ({ page }) => {
+  await open(page, "#/explore?scenario=game&t=28");
+  await expect(page.locator(".lanes")).toContainText("crashed");
+  await page.getByLabel("Show the truth").uncheck();
+  await expect(page.locator(".lanes")).not.toContainText("crashed");
+  await expect(page.locator(".cluster, .score")).toHaveCount(0);
+});
+
+test("Space starts and stops the time", async ({ page }) => {
+  await open(page, "#/explore?scenario=game&t=1");
+  await expect(score(page)).toBeVisible();
+  await page.keyboard.press("Space");
+  await expect(page.locator(".time")).toHaveText(/^[2-9]/);
+  await page.keyboard.press("Space");
+  await expect(page.getByRole("button", { name: "Play" })).toBeVisible();
+});
+
+test("a suggestion of the scenario is a button, and its prose is not in the editor", async ({ page }) => {
+  await open(page, "#/explore?scenario=fencing");
+  await expect(score(page)).not.toContainText("conflicting writes");
+  await expect(page.getByLabel("The scenario as TOML")).not.toContainText("notice");
+  await page.getByRole("button", { name: /^actions=/ }).click();
+  await expect(score(page)).toContainText("conflicting writes");
+});
+
+for (const [settings, picture] of [
+  ["scenario=first&nodes=5000", "around their monitor: 5,000"],
+  ["scenario=hierarchical", "in regions, below their coordinators: 300"],
+  ["scenario=gossip", "talk to each other at random: 200"],
+  ["scenario=split-brain", "watch each other: 5"],
+]) {
+  test(`${settings} shows nodes ${picture}`, async ({ page }) => {
+    await open(page, `#/explore?${settings}`);
+    await expect(page.getByRole("img", { name: picture })).toBeVisible();
+  });
+}
+
+for (const scenario of ["hierarchical", "peers", "standby", "coordinator-dies"]) {
+  test(`no lane of ${scenario} calls a node alive without showing its heartbeats`, async ({ page }) => {
+    await open(page, `#/explore?scenario=${scenario}`);
+    await expect(page.locator(".belief").first()).toBeVisible();
+    for (const lane of await page.locator(".lane", { hasText: "alive" }).all()) {
+      await expect(lane.locator(".tick")).toHaveAttribute("d", /^M/);
+    }
+  });
+}
+
+test("embed=1 hides the navigation", async ({ page }) => {
+  await open(page, "#/explore?scenario=game&embed=1");
+  await expect(score(page)).toBeVisible();
+  await expect(page.getByRole("navigation", { name: "Screens" })).toHaveCount(0);
+});

@@ -1,0 +1,42 @@
+// The playground and the documents lead to each other.
+
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { expect, test } from "@playwright/test";
+import { PROJECT } from "./support";
+
+const SITE = join(PROJECT, "packages/web/dist/site");
+
+test("the documents can be reached from the essay and searched, and lead back", async ({ page }) => {
+  await page.goto(pathToFileURL(join(SITE, "index.html")).href);
+  await page.getByRole("link", { name: "Documents" }).click();
+  await page.getByRole("button", { name: /search/i }).click();
+  await page.getByRole("searchbox").pressSequentially("backlog");
+  await page
+    .getByRole("link", { name: /\[clients\].*backlog/i })
+    .first()
+    .click();
+  await page.getByRole("link", { name: "The essay", exact: true }).click();
+  await expect(page.getByRole("heading", { level: 1 })).toHaveText("Dead, or only slow?");
+});
+
+test("each link and picture in the documents exists", () => {
+  const files = readdirSync(join(SITE, "documents"), { recursive: true, encoding: "utf8" });
+  const pages = files
+    .filter((file) => file.endsWith(".html") && file !== "404.html")
+    .map((file) => join(SITE, "documents", file));
+  expect(pages.length).toBeGreaterThan(30);
+  const broken = pages.flatMap((page) =>
+    [...readFileSync(page, "utf8").matchAll(/ (?:href|src|srcset)="([^"#:]+)[#"]/g)]
+      .filter(([, target = ""]) => !existsSync(join(dirname(page), target)))
+      .map(([, target]) => `${page}: ${target}`),
+  );
+  expect(broken).toEqual([]);
+});
+
+test("each document is in the book", () => {
+  const summary = readFileSync(join(PROJECT, "packages/web/book/SUMMARY.md"), "utf8");
+  const documents = readdirSync(join(PROJECT, "docs"), { recursive: true, encoding: "utf8" });
+  expect(documents.filter((file) => file.endsWith(".md") && !summary.includes(`(docs/${file})`))).toEqual([]);
+});
