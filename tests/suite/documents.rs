@@ -38,7 +38,7 @@ use crate::program::{hbsim, project};
 
 /// The start of each command that is not run, and the reason.
 const NOT_RUN: [(&str, &str); 16] = [
-    ("packages/web/build", "a step of .ci/web"),
+    ("packages/web/", "a step of .ci/web"),
     ("HBSIM_PLAYGROUND=", "needs the page, which .ci/web builds"),
     (".ci/", "runs this test, or takes many minutes"),
     ("python3 notebooks/start.py", "a step of .ci/notebooks"),

@@ -154,7 +154,7 @@ def systems() -> pd.DataFrame:
 
 
 def play(scenario: Scenario | None = None, changes: Changes | None = None, **options: Unpack[ScenarioOptions]) -> Page:
-    """The playground, with this scenario or else with its first lesson."""
+    """The playground, with this scenario or else with its essay."""
     scenarios = [] if scenario is None else [scenario]
     return Page(call([*command("play", scenarios, changes, options), "--out=-"]).text)
 
