@@ -65,7 +65,7 @@ enum Command {
     /// Simulate several scenarios and compare each with the first
     #[command(after_help = "Goals in [[expect]] are ignored.")]
     Compare(compare::CompareArguments),
-    /// Open the playground: lessons, a calculator and an editor
+    /// Open the playground: an essay, a calculator and an editor
     Play(Box<play::PlayArguments>),
     /// List the built-in scenarios and real systems
     List(list::ListArguments),

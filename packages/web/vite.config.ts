@@ -11,8 +11,8 @@ import { repositoryAddress, siteAddress } from "./scripts/addresses.ts";
 const here = (path: string) => resolve(import.meta.dirname, path);
 const REPORT_ASSETS = here("../../src/answers/formats/assets");
 
-const packed = (data: Buffer | string) => `export default "${gzipSync(data, { level: 9 }).toString("base64")}";`;
-const prepared = (): { sentences: Record<string, string>; answers: unknown } =>
+const packed = (data: Buffer | string) => gzipSync(data, { level: 9 }).toString("base64");
+const prepared = (): { sentences: Record<string, string>; answers: [string, unknown][] } =>
   JSON.parse(readFileSync(here("generated/prepared.json"), "utf8"));
 
 /** The modules that `src/modules.d.ts` describes. */
@@ -26,8 +26,12 @@ const MODULES: Record<string, (mode: string) => string> = {
       "export { CONDITIONS, FALSE_POSITIVE, drawChart, formatByteRate, formatDuration };",
     ].join("\n");
   },
-  "engine-bytes": () => packed(readFileSync(here("generated/engine_bg.wasm"))),
-  "prepared-answers": () => packed(JSON.stringify(prepared().answers)),
+  "prepared-answers": () => {
+    const { answers } = prepared();
+    const calls = packed(JSON.stringify(answers.map(([call]) => call)));
+    const results = answers.map(([, result]) => packed(JSON.stringify(result)));
+    return `export const [calls, results] = ${JSON.stringify([calls, results])};`;
+  },
   addresses: (mode) => {
     const documents = mode === "site" ? "documents/index.html" : siteAddress() && `${siteAddress()}documents/`;
     return `export const [documents, repository] = ${JSON.stringify([documents, repositoryAddress()])};`;
@@ -57,15 +61,17 @@ const essay: Plugin = {
   },
 };
 
-/** The script is nearly all of the file. At its end, it lets a slow connection show the text first. */
-const scriptLast: Plugin = {
-  name: "script-last",
+/** The text comes first, then the script, and then the engine. So the first figure moves before most of the file is read. */
+const engineLast: Plugin = {
+  name: "engine-last",
   enforce: "post",
   generateBundle(_, bundle) {
     for (const file of Object.values(bundle)) {
       if (file.type !== "asset" || typeof file.source !== "string") continue;
       const [script = ""] = /<script type="module".*?<\/script>/s.exec(file.source) ?? [];
-      file.source = file.source.replace(script, "").replace("</body>", (end) => script + end);
+      const engine = `<script type="text/plain" id="engine">${packed(readFileSync(here("generated/engine_bg.wasm")))}</script>`;
+      const atOnce = script.replace("<script", "<script async");
+      file.source = file.source.replace(script, "").replace("</body>", (end) => atOnce + engine + end);
     }
   },
 };
@@ -90,7 +96,7 @@ const licences: Plugin = {
 
 // `--ssr` builds one of `scripts/` instead of the page.
 export default defineConfig(({ isSsrBuild }) => ({
-  plugins: isSsrBuild ? [generatedModules] : [generatedModules, essay, licences, viteSingleFile(), scriptLast],
+  plugins: isSsrBuild ? [generatedModules] : [generatedModules, essay, licences, viteSingleFile(), engineLast],
   resolve: { alias: { "engine-bindings": here("generated/engine.js") } },
   build: isSsrBuild
     ? { outDir: "generated/scripts" }

@@ -7,7 +7,7 @@ import { repositoryAddress } from "./addresses";
 
 const [PROJECT, BOOK] = ["../..", "generated/book"];
 const LINK = /\[([^\]]*)\]\(([^)#:\s]+)(#[^)]*)?\)/g;
-const PICTURE = / src(?:set)?="([^":]+)"/g;
+const PICTURE = /<(?:img src|source [^>]*srcset)="([^":]+)"/g;
 /** Other files than these would be downloaded by a browser, instead of shown. */
 const IS_PICTURE = /\.(png|gif|svg)$/;
 

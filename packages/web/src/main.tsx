@@ -42,9 +42,14 @@ function open(hash: string, before: Link): State {
   }
 }
 
+/** The question also starts the engine. That would slow down the first picture, which does not need it. */
+const ENGINE_DELAY_MS = 600;
+
 function useEngineRevision(): string {
+  const [isDue, setDue] = useState(false);
+  useEffect(() => void setTimeout(() => setDue(true), ENGINE_DELAY_MS), []);
   const scenario = { name: "any", text: "cluster.nodes = 2\ntopology.kind = 'swim'", files: [], set: [] };
-  return String(useAnswer<Description>(quick, { describe: { scenario } }).fresh?.data.engine ?? "");
+  return String(useAnswer<Description>(quick, isDue ? { describe: { scenario } } : null).fresh?.data.engine ?? "");
 }
 
 function Page() {

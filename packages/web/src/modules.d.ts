@@ -9,16 +9,12 @@ declare module "report-charts" {
   export const FALSE_POSITIVE: { colour: string; fill: () => string };
 }
 
-/** The engine, with gzip and Base64. */
-declare module "engine-bytes" {
-  const bytes: string;
-  export default bytes;
-}
-
-/** The results that `scripts/answers.ts` has computed: pairs of a call and its result as JSON, with gzip and Base64. */
+/** The results that `scripts/answers.ts` has computed. All texts are JSON, with gzip and Base64. */
 declare module "prepared-answers" {
-  const answers: string;
-  export default answers;
+  /** The list of their calls, each as a text. */
+  export const calls: string;
+  /** Each is packed alone, so that the page only unpacks what it shows. */
+  export const results: string[];
 }
 
 /** Where the page leads to. An address that the build does not know is empty. */

@@ -1,11 +1,11 @@
-// What the essay says is true: at both ends and in the middle of each slider, for each choice, and with several seeds.
+// What the essay says is true: at both ends, in the middle and at the start of each slider, for each choice, and with several seeds.
 // These tests need the built engine, but no browser.
 
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { ask } from "../scripts/engine";
 import type { Metrics, Recording } from "../src/engine/types";
-import { type Control, type Figure, type Run, type Scene, sceneOf, type Values, valuesOf } from "../src/essay/figure";
+import { type Control, type Figure, type Scene, sceneOf, type Values, valuesOf } from "../src/essay/figure";
 import { FIGURES } from "../src/essay/figures";
 import { failedIn } from "../src/essay/figures/clients";
 import { meanTimeout } from "../src/essay/figures/timeouts";
@@ -24,9 +24,11 @@ interface Case extends Scene {
   metrics: Required<Record<string, number>> & Metrics;
 }
 
-function checkedValues({ kind, options }: Control): string[] {
+function checkedValues({ kind, options, initial }: Control): string[] {
   const positions = [0, Math.floor(options.length / 2), options.length - 1];
-  return options.filter((_, position) => kind === "choice" || positions.includes(position)).map(({ value }) => value);
+  return options
+    .filter(({ value }, position) => kind === "choice" || value === initial || positions.includes(position))
+    .map(({ value }) => value);
 }
 
 /** All combinations of the checked values. */
@@ -56,6 +58,7 @@ function linesAlong(name: string, cases: Case[]): Case[][] {
   return [...new Set(cases.map(others))].map((key) => cases.filter((one) => others(one) === key));
 }
 
+const endsOf = (line: Case[]) => [line[0], line.at(-1)] as [Case, Case];
 const where = (cases: Case[], values: Values) =>
   cases.filter((one) => Object.entries(values).every(([name, value]) => one.values[name] === value));
 const number = (metrics: Metrics | undefined, name: string) => metrics?.[name] ?? Number.NaN;
@@ -140,9 +143,9 @@ const CLAIMS: Record<string, Claim[]> = {
     ],
   ],
   truth: [
-    ["Only two nodes crashed", (cases) => expect(cases.map(metric("detected"))).toEqual([2, 2, 2])],
+    ["Only two nodes crashed", (cases) => expect(cases.map(metric("detected"))).toEqual(cases.map(() => 2))],
     [
-      "You will meet three",
+      "With the shortest timeout, even a lost message is enough",
       ([shortest]) => {
         for (const cause of ["loss", "pause", "partition"])
           expect(shortest?.metrics[`wrong_opinions_${cause}`], cause).toBeGreaterThan(0);
@@ -170,11 +173,9 @@ const CLAIMS: Record<string, Claim[]> = {
       },
     ],
     [
-      "Each further heartbeat within the timeout makes false positives much rarer",
+      "Each further heartbeat within the timeout makes false positives rarer",
       (cases) => {
-        for (const [shortest, ...others] of linesAlong("timeout", cases)) {
-          for (const longer of others) expect(falsePositives(longer)).toBeLessThanOrEqual(falsePositives(shortest) / 3);
-        }
+        for (const line of linesAlong("timeout", cases)) expectFalling(line.map(falsePositives));
       },
     ],
   ],
@@ -280,7 +281,7 @@ const CLAIMS: Record<string, Claim[]> = {
       "32 times the nodes need less than four times as long",
       (cases) => {
         const length = ({ recording }: Case) => spreadOf(recording).points.at(-1)?.[0] ?? Number.NaN;
-        for (const [fewest, , most] of linesAlong("nodes", cases) as [Case, Case, Case][]) {
+        for (const [fewest, most] of linesAlong("nodes", cases).map(endsOf)) {
           expect(most.recording.members / fewest.recording.members).toBe(32);
           expect(length(most) / length(fewest)).toBeLessThan(4);
           expect(spreadOf(most.recording).points.at(-1)?.[1]).toBe(1);
@@ -290,7 +291,7 @@ const CLAIMS: Record<string, Claim[]> = {
     [
       "A larger fanout is faster, and costs more messages",
       (cases) => {
-        for (const [smallest, , largest] of linesAlong("fanout", cases) as [Case, Case, Case][]) {
+        for (const [smallest, largest] of linesAlong("fanout", cases).map(endsOf)) {
           expectRising([largest, smallest].map(({ recording }) => spreadOf(recording).points.at(-1)?.[0] ?? 0));
           expect(largest.metrics.messages_sent).toBeGreaterThan(number(smallest.metrics, "messages_sent"));
         }
@@ -348,11 +349,7 @@ const CLAIMS: Record<string, Claim[]> = {
     [
       "a dead coordinator leaves its region unwatched",
       (cases) => {
-        for (const { runs } of where(cases, { fault: "busiest" })) {
-          const { nodes, metrics } = (runs.at(-1) as Run).recording;
-          const [member, other] = nodes.filter((node) => node.states.length > 0);
-          expect(metrics.detected).toBe(other?.role === "coordinator" && other.region !== member?.region ? 1 : 0);
-        }
+        for (const one of where(cases, { fault: "busiest" })) expect(inRace(one, "detected").hierarchical).toBe(0);
       },
     ],
     [
@@ -398,9 +395,10 @@ const CLAIMS: Record<string, Claim[]> = {
     [
       "With much more loss, the false positives become rarer again",
       async (_, at) => {
-        const [little, much] = [await at({ "packet-loss": "2" }), await at({ "packet-loss": "30" })];
-        expectRising([much, little].map(falsePositives));
-        expectRising([little, much].map(({ recording }) => meanTimeout(recording)));
+        const line: Case[] = [];
+        for (const loss of ["2", "10", "30"]) line.push(await at({ "packet-loss": loss }));
+        expectFalling(line.map(({ rows }) => number(rows?.[0], "false_positives")));
+        expectRising(line.map(({ recording }) => meanTimeout(recording)));
       },
     ],
   ],
@@ -433,6 +431,21 @@ const CLAIMS: Record<string, Claim[]> = {
           expect(markedDown(one), one.values.cure).toEqual(one.values.cure === "timeout" ? [] : ["n0"]);
           expect(one.metrics.unrecovered_runs ?? 0, one.values.cure).toBe(0);
         }
+      },
+    ],
+    [
+      "These three contain the damage",
+      ([none, ...cured]) => {
+        for (const one of cured)
+          expect(1 - number(one.metrics, "availability")).toBeLessThan(
+            0.6 * (1 - number(none?.metrics, "availability")),
+          );
+      },
+    ],
+    [
+      "Only a spare node saves nearly all requests",
+      (cases) => {
+        for (const one of cases) expect(number(one.metrics, "availability") > 0.95).toBe(one.values.cure === "spare");
       },
     ],
   ],

@@ -110,6 +110,7 @@ test("the address of a figure keeps its values, and leads to its scenario", asyn
   await open(page);
   const partition = await show(page, "partition");
   await partition.getByLabel("a quorum of three").check();
+  await expect(figure(page, "interval").getByLabel("push")).toBeChecked();
   await partition.getByRole("slider").press("ArrowRight");
   await partition.getByRole("link", { name: /^Show alone/ }).click();
   await expect(page).toHaveURL(/figure=partition.*set=timeout=6&set=quorum=3/);

@@ -1,24 +1,32 @@
-// The essay in the Firefox of the system. Playwright drives it by WebDriver BiDi, which can do less than for Chromium.
+// The essay in the Firefox of the system. Playwright needs a Firefox of its own, so Puppeteer drives this one.
 
-import { expect, firefox, test } from "@playwright/test";
-import { FIGURES, figure, open, screenshot, show } from "./support";
+import { mkdirSync } from "node:fs";
+import { pathToFileURL } from "node:url";
+import { expect, test } from "@playwright/test";
+import { launch } from "puppeteer-core";
+import { FIGURES, PLAYGROUND, SCREENSHOTS } from "./support";
 
 test("all figures work in Firefox", async () => {
-  const browser = await firefox.launch({ channel: "moz-firefox", executablePath: process.env.FIREFOX });
+  const browser = await launch({ browser: "firefox", executablePath: process.env.FIREFOX });
   try {
     const page = await browser.newPage();
-    const errors: Error[] = [];
+    const errors: unknown[] = [];
     page.on("pageerror", (error) => errors.push(error));
-    await open(page);
-    await expect(figure(page, "heartbeat").locator(".time")).toHaveText(/^[1-9]/);
-    for (const name of FIGURES) await show(page, name);
-    const truth = await show(page, "truth");
-    await truth.getByRole("slider").press("End");
-    await expect(truth.locator(".sentence")).toContainText("no false positives");
-    for (const name of ["truth", "race"]) {
-      await show(page, name);
-      await screenshot(page, `firefox-${name}`, false);
+    await page.setViewport({ width: 1280, height: 900 });
+    await page.goto(pathToFileURL(PLAYGROUND).href);
+    const textOf = (selector: string) => () =>
+      page.evaluate((selector) => document.querySelector(selector)?.textContent, selector);
+    await expect.poll(textOf(".time")).toMatch(/^[1-9]/);
+
+    mkdirSync(SCREENSHOTS, { recursive: true });
+    for (const name of FIGURES) {
+      await page.$eval(`[data-figure="${name}"]`, (figure) => figure.scrollIntoView({ block: "center" }));
+      await page.waitForSelector(`[data-figure="${name}"] .fresh :is(canvas, svg)`, { timeout: 0 });
+      await page.screenshot({ path: `${SCREENSHOTS}/firefox-${name}.png`, captureBeyondViewport: false });
     }
+    await page.focus('[data-figure="truth"] [type=range]');
+    await page.keyboard.press("End");
+    await expect.poll(textOf('[data-figure="truth"] .sentence')).toContain("no false positives");
     expect(errors).toEqual([]);
   } finally {
     await browser.close();

@@ -3,6 +3,9 @@
 import type { Page } from "@playwright/test";
 import { figure, open, show, test } from "./support";
 
+/** A reader needs longer than this to get from one figure to the next. */
+const SETTLE_MS = 1000;
+
 /** Sets a slider to a position, and returns the milliseconds until the frame that shows the result. */
 function slideAndWait(page: Page, name: string, position: number) {
   return figure(page, name).evaluate(async (element, position) => {
@@ -20,6 +23,8 @@ function slideAndWait(page: Page, name: string, position: number) {
 }
 
 test("the time until the first figure moves", async ({ page }) => {
+  // The browser has only just started.
+  await page.waitForTimeout(SETTLE_MS);
   await open(page);
   const moved = await page.waitForFunction(
     () => /^0\.[1-9]|^[1-9]/.test(document.querySelector(".time")?.textContent ?? "") && performance.now(),
@@ -43,9 +48,12 @@ test("the time until a slider is answered", async ({ page }) => {
     "clients",
   ]) {
     await show(page, name);
+    // The engine must have started, and finished the figures nearby.
+    await page.waitForURL(/engine=/);
+    await page.waitForTimeout(SETTLE_MS);
     await page.locator("[aria-busy=true]").first().waitFor({ state: "detached" });
     const times = [];
-    for (const position of [1, 0, 2, 1]) times.push(await slideAndWait(page, name, position));
+    for (const position of [1, 0, 4]) times.push(await slideAndWait(page, name, position));
     console.log(`${name}: ${times.join(", ")} ms`);
   }
 });

@@ -9,6 +9,7 @@ import axe from "axe-core";
 
 export const PROJECT = resolve(import.meta.dirname, "../../..");
 export const PLAYGROUND = resolve(PROJECT, "packages/web/dist/playground.html");
+export const SCREENSHOTS = resolve(PROJECT, "target/web/screenshots");
 const PROGRAMS = process.env.HBSIM_PROGRAMS ?? resolve(PROJECT, "target/release");
 
 export const VIEWS = [
@@ -63,7 +64,7 @@ export async function slide(page: Page, name: string, value: number) {
 }
 
 export async function screenshot(page: Page, name: string, fullPage = true) {
-  await page.screenshot({ path: resolve(PROJECT, `target/web/screenshots/${name}.png`), fullPage });
+  await page.screenshot({ path: resolve(SCREENSHOTS, `${name}.png`), fullPage });
 }
 
 export async function expectAccessibleAndNarrow(page: Page) {

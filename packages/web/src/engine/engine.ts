@@ -1,7 +1,6 @@
 // The engine in a worker. Calls are answered one after the other.
 
-import code from "engine-bytes";
-import packedAnswers from "prepared-answers";
+import { calls, results } from "prepared-answers";
 import { unpack } from "./packed";
 import type { Call, Failure } from "./types";
 import type { Order, Reply } from "./worker";
@@ -12,8 +11,15 @@ const GRACE_MS = 400;
 /** The race needs four results again when the visitor chooses another fault. */
 const REMEMBERED_RESULTS = 12;
 
-/** The results that the build has computed, by their calls as JSON. */
-const prepared: Map<string, unknown> = new Map(JSON.parse(new TextDecoder().decode(unpack(packedAnswers))));
+/** The packed engine is the last part of the page, and this script can start before it. */
+const hasEngine = new Promise((resolve) => {
+  if (document.readyState === "loading") addEventListener("DOMContentLoaded", resolve);
+  else resolve(undefined);
+});
+
+const unpackJson = (packed: string) => JSON.parse(new TextDecoder().decode(unpack(packed)));
+/** The packed results that the build has computed, by their calls as JSON. */
+const prepared = new Map((unpackJson(calls) as string[]).map((call, index) => [call, results[index]]));
 
 export const isPrepared = (call: Call) => prepared.has(JSON.stringify(call));
 
@@ -34,8 +40,10 @@ export class Engine {
   /** Answers a call, or fails with a `Failure`. After the signal, it may never do either. */
   async send<Result>(question: Call, signal: AbortSignal, onProgress = (_share: number) => {}): Promise<Result> {
     const call = JSON.stringify(question);
-    const known = prepared.get(call) ?? this.#remembered.find(([other]) => other === call)?.[1];
+    const packed = prepared.get(call);
+    const known = packed ? unpackJson(packed) : this.#remembered.find(([other]) => other === call)?.[1];
     if (known) return known as Result;
+    await hasEngine;
     return new Promise((resolve, reject) => {
       if (signal.aborted) return;
       const job = { call, onProgress, resolve, reject } as Job;
@@ -54,7 +62,7 @@ export class Engine {
     const worker = new EngineWorker();
     worker.onmessage = ({ data }) => this.#receive(data);
     worker.onerror = ({ message }) => this.#receive({ crash: message });
-    worker.postMessage({ code } satisfies Order);
+    worker.postMessage({ code: document.getElementById("engine")?.textContent ?? "" } satisfies Order);
     return worker;
   }
 

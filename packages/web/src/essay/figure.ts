@@ -52,6 +52,8 @@ export interface Playback extends Period {
 export interface Scene {
   sentence: string;
   runs: Run[];
+  /** Its scenario, if it shows no single run. */
+  scenario?: ScenarioInput;
   playback?: Playback;
   chart?: Chart;
   /** The results of a sweep, if the chart shows one. */

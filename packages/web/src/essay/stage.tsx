@@ -1,6 +1,6 @@
 // The pictures of a figure.
 
-import { useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Node, Recording, WrongOpinion } from "../engine/types";
 import { Legend, type MarkName } from "../parts/marks";
 import { ChartView } from "../parts/report";
@@ -18,6 +18,8 @@ const MAX_TRAVEL_INTERVALS = 0.5;
 const ABOVE_TIMEOUT = 1.25;
 /** Short timeouts share one scale, so that their line moves with the slider. */
 const MIN_SCALE_S = 4.5;
+/** Four new pictures of 5000 nodes at once would block the page. So they follow each other. */
+const BETWEEN_RACERS_MS = 100;
 
 interface Props {
   figure: Figure;
@@ -32,44 +34,55 @@ export function Stage({ figure: { shows }, scene, time, isOnScreen }: Props) {
   const [run] = runs;
   const marks = useMemo(() => marksOf(shows, runs), [shows, runs]);
   const chartView = useMemo(() => chart && <ChartView chart={chart} />, [chart]);
-  const cluster = ({ recording }: Run) => (
-    <Cluster
-      recording={recording}
-      time={time ?? 0}
-      travel={Math.min(TRAVEL_S * (playback?.speed ?? 1), MAX_TRAVEL_INTERVALS * recording.interval)}
-    />
-  );
+  const moment = { time: time ?? 0, speed: playback?.speed ?? 1 };
   if (run && shows.includes("game")) {
     return <Game recording={run.recording} preview={playback?.still ?? 0} isOnScreen={isOnScreen} />;
   }
   return (
     <>
-      {shows.includes("race") &&
-        runs.map((run) => (
-          <div class="racer">
-            <b>{run.title}</b>
-            {cluster(run)}
-            <SampleNote recording={run.recording} />
-            <dl>
-              {run.facts?.map(({ name, text, isWorst }) => (
-                <div>
-                  <dt>{name}</dt>
-                  <dd>{isWorst ? <strong>{text}</strong> : text}</dd>
-                </div>
-              ))}
-            </dl>
-          </div>
-        ))}
-      {run && shows.includes("cluster") && (
-        <div>
-          {cluster(run)}
-          <SampleNote recording={run.recording} />
-        </div>
-      )}
+      {shows.includes("race") && runs.map((run, position) => <Racer {...{ run, position, ...moment }} />)}
+      {run && shows.includes("cluster") && <MovingCluster recording={run.recording} {...moment} />}
       {run && shows.includes("lanes") && <WholeRun run={run} time={time} />}
       {chartView}
       {marks.length > 0 && <Legend marks={marks} />}
     </>
+  );
+}
+
+interface Motion {
+  time: number;
+  speed: number;
+}
+
+function MovingCluster({ recording, time, speed }: Motion & { recording: Recording }) {
+  const travel = Math.min(TRAVEL_S * speed, MAX_TRAVEL_INTERVALS * recording.interval);
+  return (
+    <div>
+      <Cluster {...{ recording, time, travel }} />
+      <SampleNote recording={recording} />
+    </div>
+  );
+}
+
+function Racer({ run, position, ...motion }: Motion & { run: Run; position: number }) {
+  const [recording, setRecording] = useState<Recording>();
+  useEffect(() => {
+    const timer = setTimeout(() => setRecording(run.recording), position * BETWEEN_RACERS_MS);
+    return () => clearTimeout(timer);
+  }, [run, position]);
+  return (
+    <div class="racer">
+      <b>{run.title}</b>
+      {recording ? <MovingCluster {...{ recording, ...motion }} /> : <div class="cluster" />}
+      <dl>
+        {run.facts?.map(({ name, text, isWorst }) => (
+          <div>
+            <dt>{name}</dt>
+            <dd>{isWorst ? <strong>{text}</strong> : text}</dd>
+          </div>
+        ))}
+      </dl>
+    </div>
   );
 }
 

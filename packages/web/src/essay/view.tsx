@@ -1,6 +1,6 @@
 // One figure: its picture, its controls and its sentence.
 
-import { useId, useMemo, useRef, useState } from "preact/hooks";
+import { useMemo, useRef, useState } from "preact/hooks";
 import { quick, slow } from "../engine/engine";
 import { useSimulation } from "../engine/hooks";
 import { writeLink } from "../link";
@@ -16,6 +16,8 @@ import { Stage } from "./stage";
 
 /** A figure rests at its end for this long, and then begins again. */
 const REST_S = 1.5;
+/** A node that is down cannot crash. So its story goes back to this time, at which it has sent a few heartbeats. */
+const ALIVE_AT_S = 3;
 /** A figure is only simulated once it is this near to the screen. */
 const NEAR = "150% 0px";
 
@@ -45,10 +47,9 @@ function useLoop(playback: Playback | undefined, isOnScreen: boolean) {
     time: playback && Math.min(until, from + (elapsed ?? resting)),
     isPlaying,
     toggle: () => setWish(!isPlaying),
-    play: () => setWish(true),
     rewind: () => setElapsed(undefined),
-    seek: (time: number) => {
-      setWish(false);
+    playFrom: (time: number) => {
+      setWish(true);
       setElapsed(time - from);
     },
   };
@@ -71,12 +72,13 @@ export function FigureView({ figure, values, onChange, seed, isSlide, firstSente
   const loop = useLoop(scene?.playback, isOnScreen && !(engine === slow && asked.isBusy));
 
   const { action } = figure;
-  const isDown = scene?.runs[0]?.recording.nodes.some((node) => conditionsAt(node, loop.time ?? 0).includes("crashed"));
   const act = () => {
-    if (!action || isDown) return;
-    loop.seek(loop.time ?? 0);
-    setSettings(action.set(loop.time ?? 0));
-    loop.play();
+    const isDown = scene?.runs[0]?.recording.nodes.some((node) =>
+      conditionsAt(node, loop.time ?? 0).includes("crashed"),
+    );
+    const time = isDown ? ALIVE_AT_S : (loop.time ?? 0);
+    setSettings(action?.set(time) ?? []);
+    loop.playFrom(time);
   };
   const choose = (control: Control, value: string) => {
     if (control.kind === "choice" || engine === slow) loop.rewind();
@@ -93,7 +95,7 @@ export function FigureView({ figure, values, onChange, seed, isSlide, firstSente
       </div>
       <div class="controls">
         {action && (
-          <button type="button" class="primary" aria-disabled={isDown} onClick={act}>
+          <button type="button" class="primary" onClick={act}>
             {action.label}
           </button>
         )}
@@ -124,13 +126,18 @@ function ControlView({
   onChange(value: string): void;
 }) {
   const { label, options } = control;
-  const [group, position] = [useId(), options.findIndex((option) => option.value === value)];
+  const position = options.findIndex((option) => option.value === value);
   if (control.kind === "choice") {
     return (
       <fieldset class="choice" aria-label={label}>
         {options.map((option) => (
           <label>
-            <input type="radio" name={group} checked={option.value === value} onClick={() => onChange(option.value)} />
+            <input
+              type="radio"
+              name={control.name}
+              checked={option.value === value}
+              onClick={() => onChange(option.value)}
+            />
             {option.label}
           </label>
         ))}
@@ -162,13 +169,13 @@ export function settingsOf({ controls }: Figure, values: Values): string[] {
 function Tools({ figure, values, seed, isSlide, scene, loop }: Omit<Props, "onChange"> & { scene: Scene; loop: Loop }) {
   const { playback, runs } = scene;
   const links = useMemo(() => {
-    const { text, set } = runs[0]?.scenario ?? figure.scenario;
+    const { text, set } = runs[0]?.scenario ?? scene.scenario ?? figure.scenario;
     const settings = set.map(({ key, value }) => `${key}=${value}`);
     return {
       alone: writeLink({ screen: "learn", figure: figure.name, set: settingsOf(figure, values), seed }),
       scenario: writeLink({ screen: "explore", text, set: settings, seed }),
     };
-  }, [figure, values, seed, runs]);
+  }, [figure, values, seed, scene]);
   return (
     <div class="tools">
       {playback && !figure.shows.includes("game") && (

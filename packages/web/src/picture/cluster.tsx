@@ -33,7 +33,11 @@ export function Cluster({ recording, time, travel, selected, onSelect }: Props) 
   const isDark = useMedia(DARK);
   const theme = useMemo(() => (width && ref.current ? themeOf(ref.current) : undefined), [isDark, width]);
   const subject = subjectOfNews(recording, time);
-  const layout = useMemo(() => layoutOf(recording, width, height, subject), [recording, width, height, subject]);
+  const zoom = theme?.zoom ?? 1;
+  const layout = useMemo(
+    () => layoutOf(recording, width / zoom, height / zoom, subject),
+    [recording, width, height, zoom, subject],
+  );
   const moment = { recording, layout, time, subject, selected, standbys: standbysAt(recording, time) };
 
   const clear = (canvas: HTMLCanvasElement | null) => {
@@ -41,7 +45,7 @@ export function Cluster({ recording, time, travel, selected, onSelect }: Props) 
     if (!canvas || !context || !theme) return undefined;
     const size = { width: Math.round(width * devicePixelRatio), height: Math.round(height * devicePixelRatio) };
     if (canvas.width !== size.width || canvas.height !== size.height) Object.assign(canvas, size);
-    context.setTransform(devicePixelRatio, 0, 0, devicePixelRatio, 0, 0);
+    context.setTransform(zoom * devicePixelRatio, 0, 0, zoom * devicePixelRatio, 0, 0);
     context.clearRect(0, 0, width, height);
     return new Pen(context, theme);
   };
@@ -60,7 +64,7 @@ export function Cluster({ recording, time, travel, selected, onSelect }: Props) 
   const selectNearest = ({ offsetX, offsetY }: PointerEvent) => {
     const distanceOf = (name: string) => {
       const { x = 0, y = 0 } = layout.places.get(name) ?? {};
-      return Math.hypot(x - offsetX, y - offsetY);
+      return Math.hypot(zoom * x - offsetX, zoom * y - offsetY);
     };
     const names = recording.nodes.map(({ name }) => name);
     onSelect?.(names.reduce((nearest, name) => (distanceOf(name) < distanceOf(nearest) ? name : nearest)));

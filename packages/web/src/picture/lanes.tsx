@@ -107,6 +107,8 @@ function Heartbeats(props: LaneProps) {
   const ramp = ({ from, until }: Silence) =>
     `M${x(from)} ${base}L${x(Math.min(until, from + scale))} ${y(until - from)}H${x(until)}V${base}Z`;
   const line = ({ from, until, timeout }: Silence) => `${x(Math.max(from, shown.from))} ${y(timeout)}H${x(until)}`;
+  // Close ticks must leave gaps, or a missing one cannot be seen.
+  const tickWidth = Math.min(2, (x(recording.interval) - x(0)) / 5);
   // A crashed observer waits for nothing.
   const states = recording.nodes.find(({ name }) => name === observer)?.states ?? [];
   const crashTimes = states.filter(({ condition }) => condition === "crashed").map(({ from }) => from);
@@ -130,7 +132,11 @@ function Heartbeats(props: LaneProps) {
         ),
       )}
       <path class="ramp explained" d={explained.map(ramp).join("")} />
-      <path class="tick" d={silences.map(({ from }) => `M${x(from)} ${base - 5}v9`).join("")} />
+      <path
+        class="tick"
+        stroke-width={tickWidth}
+        d={silences.map(({ from }) => `M${x(from)} ${base - 5}v9`).join("")}
+      />
       {props.showsTimeout && limited.length > 0 && (
         <path class="timeout" d={`M${limited.toReversed().map(line).join("L")}`} />
       )}

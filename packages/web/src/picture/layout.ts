@@ -126,10 +126,11 @@ function circle(count: number, box: Box): Place[] {
 function sizeByLoad({ messages, message_share, nodes, from, until, interval }: Recording, box: Box) {
   /** A monitor that handles this many messages in an interval has the full size. */
   const FULL_LOAD = 10_000;
-  const members = new Set(nodes.filter(isMember).map((node) => node.name));
+  // Only the messages of these nodes are a sample. All others are recorded in full.
+  const sampled = new Set(nodes.filter((node) => isMember(node) && !node.is_detailed).map((node) => node.name));
   const loads = new Map<string, number>();
   for (const message of messages) {
-    const weight = members.has(message.from) || members.has(message.to) ? 1 / message_share : 1;
+    const weight = sampled.has(message.from) || sampled.has(message.to) ? 1 / message_share : 1;
     for (const name of [message.from, message.to]) loads.set(name, (loads.get(name) ?? 0) + weight);
   }
   return (node: Node) => {

@@ -15,12 +15,14 @@ export function conditionsAt(node: Node, time: number): Condition[] {
   return node.states.filter((state) => appliesAt(state, time)).map((state) => state.condition);
 }
 
+const WORST_FIRST: Condition[] = ["crashed", "away", "paused", "partitioned", "degraded"];
+
 /** The worst fault of a node, if it has one. */
 export function faultAt(node: Node, time: number): State | undefined {
-  const order: Condition[] = ["crashed", "away", "paused", "partitioned", "degraded"];
-  return order.flatMap((fault) =>
-    node.states.filter((state) => state.condition === fault && appliesAt(state, time)),
-  )[0];
+  const rank = (state: State) => WORST_FIRST.indexOf(state.condition);
+  return node.states
+    .filter((state) => rank(state) >= 0 && appliesAt(state, time))
+    .sort((one, other) => rank(one) - rank(other))[0];
 }
 
 /** A restart and fencing end a process, too, but on purpose. */

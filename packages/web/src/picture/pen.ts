@@ -25,7 +25,12 @@ export interface Theme {
   colours: Record<Colour, string>;
   fontFamily: string;
   fontSize: number;
+  /** On a slide, everything is drawn this many times larger. */
+  zoom: number;
 }
+
+/** The widths of all lines are chosen for a font of this size. */
+const LARGEST_FONT = 13;
 
 /** A canvas knows no variables, so an element resolves them. */
 export function themeOf(element: HTMLElement): Theme {
@@ -35,7 +40,8 @@ export function themeOf(element: HTMLElement): Theme {
   };
   const colours = Object.entries(VARIABLES).map(([name, variable]) => [name, resolve(variable)]);
   const { fontFamily, fontSize } = getComputedStyle(element);
-  return { colours: Object.fromEntries(colours), fontFamily, fontSize: Number.parseFloat(fontSize) };
+  const zoom = Math.max(1, Number.parseFloat(fontSize) / LARGEST_FONT);
+  return { colours: Object.fromEntries(colours), fontFamily, fontSize: Number.parseFloat(fontSize) / zoom, zoom };
 }
 
 export interface Style {
@@ -74,6 +80,16 @@ export class Pen {
     if (stroke) {
       context.strokeStyle = this.theme.colours[stroke];
       context.stroke();
+    }
+  }
+
+  /** For thousands of marks. To set the style for each takes too long, and so does one path with all of them. */
+  drawEach({ fill = "ink", opacity = 1 }: Style, places: Place[], trace: (place: Place) => void) {
+    Object.assign(this.#context, { globalAlpha: opacity, fillStyle: this.theme.colours[fill] });
+    for (const place of places) {
+      this.#context.beginPath();
+      trace(place);
+      this.#context.fill();
     }
   }
 

@@ -1,9 +1,9 @@
 // Draws what changes only now and then: links, walls and nodes.
 
 import type { Node, Recording } from "../engine/types";
-import { CLIENTS, type Layout, MAX_NAMED, type Place, standbyOf } from "./layout";
+import { CLIENTS, type Layout, MAX_NAMED, type Place, type Point, standbyOf } from "./layout";
 import { appliesAt, conditionsAt, faultAt, getsRequests, isMember, nameOf, verdictAt } from "./moment";
-import type { Colour, Pen } from "./pen";
+import type { Colour, Pen, Style } from "./pen";
 
 /** One moment of a cluster. */
 export interface Moment {
@@ -23,8 +23,6 @@ const SMALLEST_CRASH = 6;
 const MAX_ENLARGED = 20;
 /** A smaller node has no room for its name. */
 const SMALLEST_NAMED = 9;
-/** Two nodes that are cut off share an island if they are less than this many radii apart. */
-const LONGEST_BRIDGE = 5;
 /** A narrower region has no room for a word above its coordinator. */
 const NARROWEST_NAMED_REGION = 70;
 
@@ -78,22 +76,33 @@ function drawRegions(pen: Pen, { regions }: Layout) {
   }
 }
 
+function distanceFromLine({ x, y }: Point, from: Point, to: Point): number {
+  const [across, down] = [to.x - from.x, to.y - from.y];
+  const share = Math.max(0, Math.min(1, ((x - from.x) * across + (y - from.y) * down) / (across ** 2 + down ** 2)));
+  return Math.hypot(from.x + share * across - x, from.y + share * down - y);
+}
+
 /** Large discs around the nodes that are cut off merge into one island. That works for any choice of nodes. */
 function drawWalls(pen: Pen, { recording, layout, time }: Moment) {
   const cutOff = recording.nodes.filter((node) => conditionsAt(node, time).includes("partitioned"));
   const shores = cutOff
     .map((node) => placeOf(layout, node))
     .map((place) => grown(place, 1, Math.min(12, 2 + 2 * place.radius)));
-  // Few nodes are too far apart for that, so they also get bridges.
+  // Few nodes are too far apart for that, so they also get bridges where no other node is in the way.
   const bridges =
     recording.members <= MAX_NAMED ? shores.slice(1).map((to, index) => [shores[index] ?? to, to] as const) : [];
-  const near = bridges.filter(([from, to]) => Math.hypot(to.x - from.x, to.y - from.y) < LONGEST_BRIDGE * to.radius);
+  const others = bridges.length
+    ? recording.nodes.filter((node) => !cutOff.includes(node)).map((node) => placeOf(layout, node))
+    : [];
+  const free = bridges.filter(([from, to]) =>
+    others.every((other) => distanceFromLine(other, from, to) > to.radius + other.radius),
+  );
   for (const [colour, rim] of [
     ["ink", 1.5],
     ["line", 0],
   ] as const) {
-    for (const shore of shores) pen.draw({ fill: colour }, () => pen.circle(grown(shore, 1, rim)));
-    for (const [from, to] of near) pen.draw({ stroke: colour, width: 2 * (to.radius + rim) }, () => pen.line(from, to));
+    pen.drawEach({ fill: colour }, shores, (shore) => pen.circle(grown(shore, 1, rim)));
+    for (const [from, to] of free) pen.draw({ stroke: colour, width: 2 * (to.radius + rim) }, () => pen.line(from, to));
   }
 }
 
@@ -115,19 +124,42 @@ function drawLinks(pen: Pen, { recording, layout, time, subject, standbys }: Mom
   }
 }
 
-/** Members without room for a name. */
+/** The looks of a member without room for a name. */
+const DOTS = {
+  plain: { fill: "node", opacity: 0.6 },
+  away: { fill: "node", opacity: 0.2 },
+  knows: { fill: "knows" },
+  paused: { fill: "paused" },
+  degraded: { fill: "degraded" },
+  dead: { fill: "dead" },
+  falsePositive: { fill: "falsePositive" },
+} satisfies Record<string, Style>;
+
+function lookOf(node: Node, time: number, knows: boolean): keyof typeof DOTS | "crashed" {
+  const [fault, verdict] = [faultAt(node, time)?.condition, verdictAt(node, time)];
+  if (fault === "crashed") return fault;
+  if (verdict) return verdict.wrong ? "falsePositive" : "dead";
+  if (fault === "away" || fault === "paused" || fault === "degraded") return fault;
+  return knows ? "knows" : "plain";
+}
+
 function drawDots(pen: Pen, { layout, time }: Moment, nodes: Node[], knowing: Set<string>) {
-  const crashed = nodes.filter((node) => faultAt(node, time)?.condition === "crashed");
-  for (const node of nodes) {
-    const [place, fault, verdict] = [placeOf(layout, node), faultAt(node, time)?.condition, verdictAt(node, time)];
-    if (fault === "crashed") continue;
-    const isTroubled = fault === "paused" || fault === "degraded";
-    const fill = isTroubled ? fault : knowing.has(node.name) ? "knows" : "node";
-    if (verdict?.wrong) pen.draw({ fill: "falsePositive" }, () => pen.polygon(grown(place, 1.3, 0.8), 4));
-    else if (verdict) pen.draw({ fill: "dead" }, () => pen.square(place));
-    else pen.draw({ fill, opacity: fault === "away" ? 0.2 : fill === "node" ? 0.6 : 1 }, () => pen.circle(place));
-    if (conditionsAt(node, time).includes("leader")) pen.text("★", place, "knows");
+  const looks = nodes.map((node) => lookOf(node, time, knowing.has(node.name)));
+  const withLook = (look: string) => nodes.filter((_, index) => looks[index] === look);
+  for (const [look, style] of Object.entries(DOTS)) {
+    pen.drawEach(
+      style,
+      withLook(look).map((node) => placeOf(layout, node)),
+      (place) => {
+        if (look === "falsePositive") pen.polygon(grown(place, 1.3, 0.8), 4);
+        else if (look === "dead") pen.square(place);
+        else pen.circle(place);
+      },
+    );
   }
+  for (const node of nodes.filter((node) => conditionsAt(node, time).includes("leader")))
+    pen.text("★", placeOf(layout, node), "knows");
+  const crashed = withLook("crashed");
   for (const node of crashed) {
     const own = placeOf(layout, node);
     const place = { ...own, radius: Math.max(own.radius, crashed.length > MAX_ENLARGED ? 0 : SMALLEST_CRASH) };

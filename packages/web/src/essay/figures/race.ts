@@ -69,9 +69,11 @@ async function runWith(fault: string | undefined, scenario: ScenarioInput, nodes
     );
   }
   const plain = await runOf(scenario, ask);
-  return fault === "busiest"
-    ? add(`kind="crash",nodes="${plain.recording.busiest_node}",at="${CRASH_AT_S - 1}s"`)
-    : plain;
+  if (fault !== "busiest") return plain;
+  // Coordinators only differ by chance. That of the first region has the most nodes, and `n3` is among them.
+  const busiest =
+    plain.recording.nodes.find(({ role }) => role === "coordinator")?.name ?? plain.recording.busiest_node;
+  return add(`kind="crash",nodes="${busiest}",at="${CRASH_AT_S - 1}s"`);
 }
 
 const listOf = (names: string[]) => new Intl.ListFormat("en").format(names);
@@ -80,7 +82,10 @@ function sentenceOf(fault: string | undefined, runs: Run[]): string {
   const metricsOf = (title: string) => runs.find((run) => run.title === title)?.recording.metrics ?? {};
   if (fault === "busiest") {
     const blind = runs.filter((run) => run.recording.metrics.undetected).map((run) => run.title ?? "");
-    return `The busiest node crashes, and then another. With ${listOf(blind)}, nobody notices the second crash.`;
+    return (
+      `The busiest node crashes, and then one that it watches. With ${listOf(blind)}, nobody notices. ` +
+      "In the hierarchy, the other regions are still watched."
+    );
   }
   const [central, gossip] = [metricsOf("centralized"), metricsOf("gossip")];
   if (fault === "split") {

@@ -36,7 +36,7 @@ export const heartbeat: Figure = {
   controls: [],
   action: { label: "Crash the node now", set: crashAt },
   simulate: oneRun(
-    { speed: 1, still: 5.85 },
+    { speed: 1, still: 10 },
     ({ metrics }) =>
       `After the crash, the ring runs out. The node is declared dead ${duration(metrics.detected_s_mean)} later.`,
   ),
@@ -71,7 +71,7 @@ export const interval: Figure = {
     { speed: 1.5, still: 5 },
     ({ metrics }) =>
       `The crash is detected after ${duration(metrics.detected_s_mean)}. ` +
-      `The monitor handles ${formatRoughly(metrics.busiest_node_messages_per_s ?? 0)} messages a second.`,
+      `On average, the monitor handles ${formatRoughly(metrics.busiest_node_messages_per_s ?? 0)} messages a second.`,
   ),
 };
 
@@ -170,11 +170,11 @@ export const tradeOff: Figure = {
       vertical_lines: [{ at: chosen.detected_s_mean, label: `timeout ${timeout} s` }],
     };
     const title = `Each point is a timeout, simulated for ${formatCount(chosen.replications ?? 0)} days`;
-    return { sentence, runs: [], rows, chart: { title, summary: sentence, drawing } };
+    return { sentence, scenario, runs: [], rows, chart: { title, summary: sentence, drawing } };
   },
 };
 
-/** The detector has learned by then. */
+/** The detector has learned by then. It is the warm-up of phi.toml, which then measures ten runs of five minutes. */
 const LEARNED_AFTER_S = 120;
 
 /** The mean of the timeouts that a detector has chosen. */
@@ -188,15 +188,15 @@ export const phi: Figure = {
   scenario: scenarioFile("phi"),
   shows: ["lanes"],
   controls: [
-    seconds("jitter", "network.latency.deviation", [0.02, 0.05, 0.1, 0.2, 0.3], 0.05),
-    losses([0, 2, 5, 10, 30], 0),
+    seconds("jitter", "network.latency.deviation", [0.05, 0.1, 0.15, 0.2, 0.3], 0.05),
+    losses([0, 2, 10, 30], 0),
   ],
   async simulate(scenario, ask) {
     const run = await runOf(scenario, ask, [LEARNED_AFTER_S, LEARNED_AFTER_S + 60]);
-    const wrong = run.recording.nodes.flatMap((node) => node.verdicts).length;
+    const rows = (await ask<Metrics[]>({ run: { scenario } })).data;
     const sentence =
       `The detector has learned a timeout of ${duration(meanTimeout(run.recording))}. ` +
-      `This minute has ${counted(wrong, "false positive")}.`;
-    return { sentence, runs: [run] };
+      `In 50 such minutes, it causes ${falsePositives(rows[0] ?? {})}.`;
+    return { sentence, runs: [run], rows };
   },
 };

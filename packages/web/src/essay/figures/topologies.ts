@@ -1,7 +1,7 @@
 // The figures about who watches whom.
 
 import type { Recording } from "../../engine/types";
-import { counted, formatCount, formatRoughly } from "../../parts/words";
+import { formatCount, formatRoughly } from "../../parts/words";
 import { stepsOfKnowing } from "../../picture/moment";
 import { choice, duration, type Figure, oneRun, runOf, scenarioFile, slider, timeouts } from "../figure";
 
@@ -88,7 +88,7 @@ export const gossip: Figure = {
     const run = await runOf(scenario, ask);
     const { start, points } = spreadOf(run.recording);
     const [length = 0] = points.at(-1) ?? [];
-    const sentence = `One node finds the crash. ${counted(points.length - 1, "other")} know of it ${duration(length)} later.`;
+    const sentence = `All ${points.length} living nodes know of the crash ${duration(length)} after the first one.`;
     const drawing = {
       kind: "curves",
       x: { label: "time since the first node knew", unit: "seconds", logarithmic: false },
