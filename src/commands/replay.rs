@@ -27,11 +27,12 @@ pub(super) fn replay(
         Replay::new(scenario, run_alone(scenario, 0, &control).ok_or_else(Error::interrupted)?, window);
     let output =
         run_in_detail(scenario, 0, Some(replay.event_filter()), &control).ok_or_else(Error::interrupted)?;
+    let history = output.history.expect("a run that records events keeps its history");
     let same_run =
         Request::Run { scenario: ScenarioInput { replications: Some(1), ..input.clone() }, traffic: false };
     Ok(Report {
         command: command_line(&same_run).unwrap_or_default(),
         warnings: scenario.warnings(),
-        ..replay.report(&output)
+        ..replay.report(&output.event_log, &history)
     })
 }

@@ -17,8 +17,8 @@ const FRAMES_PER_S = 8;
 /** From a little before the crash until all nodes know of it, in seconds of the animation. */
 const LENGTH_S = 9.5;
 /** By then, half of the gossiping nodes know. */
-const STILL_S = 7.75;
-const [WIDTH, COLOURS] = [900, 24];
+const STILL_S = 7.25;
+const [WIDTH, COLOURS] = [860, 64];
 /** A README should load at once. */
 const MAX_BYTES = 1_500_000;
 
@@ -38,7 +38,7 @@ await page.goto(RACE);
 await page.locator(".fresh canvas").first().waitFor();
 await page.addStyleTag({
   content:
-    ".sample, .tools, .racer dl > :nth-child(3), .racer dl > :nth-child(4) { display: none } .slide .shows-race { --cluster-height: 17rem }",
+    ".sample, .tools, .racer dl > :nth-child(3), .racer dl > :nth-child(4) { display: none } .slide .shows-race { --cluster-height: 15.5rem; padding: 0.6rem 1rem }",
 });
 // From here on, time only passes between two frames. So each run makes the same pictures.
 await page.clock.pauseAt(Date.now() + 60_000);
@@ -62,7 +62,7 @@ await browser.close();
 
 const animation = join(PICTURES, "race.gif");
 const filter =
-  `scale=${WIDTH}:-1:flags=area,split[frames][all];[all]palettegen=max_colors=${COLOURS}[colours];` +
+  `scale=${WIDTH}:-1:flags=area,split[frames][all];[all]palettegen=max_colors=${COLOURS}:stats_mode=diff[colours];` +
   "[frames][colours]paletteuse=dither=none";
 execFileSync(ffmpeg, [
   "-v",

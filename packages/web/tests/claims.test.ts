@@ -368,6 +368,18 @@ const CLAIMS: Record<string, Claim[]> = {
       },
     ],
     [
+      "No topology can see through a partition",
+      (cases) => {
+        const firstWrong = ({ nodes }: Recording) =>
+          Math.min(...nodes.flatMap((node) => node.verdicts.filter(({ wrong }) => wrong).map(({ from }) => from)));
+        for (const one of where(cases, { fault: "split" })) {
+          // The sentence of the figure says that gossip only errs later.
+          const { centralized = 0, gossip = 0 } = inRace(one, firstWrong);
+          expectRising([centralized, gossip, Infinity]);
+        }
+      },
+    ],
+    [
       "if you split the network, all four declare living nodes dead",
       (cases) => {
         for (const one of cases) {

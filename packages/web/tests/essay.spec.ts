@@ -87,7 +87,7 @@ test("a false positive has a mark of its own, and Why? explains it", async ({ pa
   await expect(page.locator(".lanes .false-positive")).toHaveCount(3);
   await expect(page.locator(".lanes .dead")).toHaveCount(2);
   await page.getByRole("button", { name: "Why was n1 declared dead?" }).click();
-  await expect(page.locator(".why")).toContainText("because n1 was paused");
+  await expect(page.locator(".why")).toContainText(/^The monitor .* because n1 was paused/);
   await page.getByRole("slider", { name: "timeout" }).press("End");
   await expect(page.locator(".sentence")).toContainText("no false positives");
   await expect(page.locator(".lanes .false-positive, .why")).toHaveCount(0);
@@ -100,6 +100,8 @@ test("the arrow keys lead through all figures, and back to the essay", async ({ 
     await expect(figure(page, name)).toBeVisible();
     await expect(page.getByRole("figure").first()).toHaveAttribute("data-figure", name);
   }
+  // That also holds after a click on an option.
+  await page.getByLabel("a spare node").click();
   await page.keyboard.press("ArrowLeft");
   await expect(page).toHaveURL(/figure=clients/);
   await page.getByRole("link", { name: "To the essay" }).click();
@@ -115,7 +117,7 @@ test("the address of a figure keeps its values, and leads to its scenario", asyn
   await partition.getByRole("link", { name: /^Show alone/ }).click();
   await expect(page).toHaveURL(/figure=partition.*set=timeout=6&set=quorum=3/);
   await page.reload();
-  await expect(page.locator(".sentence")).toContainText("2 of the 5 living nodes");
+  await expect(page.locator(".sentence")).toContainText("causes 2 false positives");
   await page.getByRole("link", { name: /^Edit the scenario/ }).click();
   await expect(page.locator(".score.fresh")).toContainText("2 false positives");
 });

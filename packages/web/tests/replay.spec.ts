@@ -101,3 +101,15 @@ test("embed=1 hides the navigation", async ({ page }) => {
   await expect(score(page)).toBeVisible();
   await expect(page.getByRole("navigation", { name: "Screens" })).toHaveCount(0);
 });
+
+test("an added fault stays while the text is edited, until that has another fault", async ({ page }) => {
+  const text = "cluster.nodes = 5\ntopology.kind = 'swim'\n";
+  await open(page, `#/explore?t=5&text=${encodeURIComponent(text)}`);
+  await page.getByRole("button", { name: "Crash", exact: true }).click();
+  const added = page.getByRole("button", { name: /^Remove --set faults/ });
+  await page.getByLabel("The scenario as TOML").fill(`${text}seed = 4`);
+  await expect(page.locator(".repeat")).toContainText("seed 4");
+  await expect(added).toBeVisible();
+  await page.getByLabel("The scenario as TOML").fill(`${text}faults = [{ kind = 'crash', nodes = 'n1', at = '9s' }]`);
+  await expect(added).toHaveCount(0);
+});

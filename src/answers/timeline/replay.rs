@@ -13,11 +13,10 @@ use crate::answers::formats::chart::{ConditionPeriod, NodeCondition, OpinionPeri
 use crate::base::units::numbers::{counted, short_duration};
 use crate::base::units::range::TimeRange;
 use crate::base::units::time::Time;
-use crate::engine::event_log::{Event, EventFilter, TimedEvent};
+use crate::engine::event_log::{Event, EventFilter, RecordedEvents, TimedEvent};
 use crate::engine::outcome::history::{History, Status};
 use crate::engine::protocol::cluster::{NodeId, NodeRole};
 use crate::engine::protocol::{Load, Opinion, Watches};
-use crate::engine::simulation::EngineOutput;
 use crate::model::clients::Routing;
 use crate::model::metrics::{Metric, RunRecord};
 use crate::model::scenario::Scenario;
@@ -139,8 +138,8 @@ impl<'a> Replay<'a> {
     }
 
     /// The results of the run in a sentence, and the recording as JSON.
-    pub(crate) fn report(&self, output: &EngineOutput) -> Report {
-        let (scenario, log) = (self.scenario, &output.event_log);
+    pub(crate) fn report(&self, log: &RecordedEvents, history: &History) -> Report {
+        let scenario = self.scenario;
         let summary = Summary::of(scenario, std::slice::from_ref(&self.record));
         let last_event = log.events.last().filter(|_| log.omitted > 0);
         let until = last_event.map_or(self.selection.window.until, |last| last.at);
@@ -163,7 +162,7 @@ impl<'a> Replay<'a> {
             ),
             clients: scenario.clients.map(|clients| clients.routing()),
             members: scenario.cluster().members,
-            nodes: self.nodes(output, window),
+            nodes: self.nodes(log, history, window),
             message_share: self.selection.message_share,
             messages: Vec::new(),
             heartbeats: Vec::new(),
@@ -175,10 +174,9 @@ impl<'a> Replay<'a> {
             .with_object(&recording)
     }
 
-    fn nodes(&self, output: &EngineOutput, window: TimeRange<Time>) -> Vec<Node> {
+    fn nodes(&self, log: &RecordedEvents, history: &History, window: TimeRange<Time>) -> Vec<Node> {
         let (scenario, Selection { listed, detailed, .. }) = (self.scenario, &self.selection);
-        let history = output.history.as_ref().expect("a run that records events keeps its history");
-        let histories = NodeHistories::of(&output.event_log, listed, window);
+        let histories = NodeHistories::of(log, listed, window);
         let seconds = TimeRange { from: window.from.seconds(), until: window.until.seconds() };
         let (run, end) = (self.record.number, seconds.until);
         let timeline = Timeline { scenario, run, nodes: Vec::new(), histories, end, crash: None };

@@ -13,6 +13,9 @@ const elementOf = ({ name }: Figure) => article.querySelector(`[data-figure="${n
 const firstSentences = new Map(FIGURES.map((figure) => [figure, elementOf(figure).textContent]));
 for (const figure of FIGURES) elementOf(figure).replaceChildren();
 
+/** A reader who returns from another screen goes on from here. */
+let lastPosition = 0;
+
 /** The keys of a presenter, with their steps. */
 const KEYS: Record<string, number | undefined> = { ArrowLeft: -1, PageUp: -1, ArrowRight: 1, PageDown: 1 };
 
@@ -40,6 +43,12 @@ function Essay({ link: { seed, at, figure: unknown } }: LinkProps) {
     for (const figure of FIGURES) render(<InEssay figure={figure} seed={seed} />, elementOf(figure));
     const wanted = FIGURES.find(({ name }) => name === at);
     if (wanted) elementOf(wanted).scrollIntoView({ block: "center" });
+    else if (lastPosition) scrollTo(0, lastPosition);
+    const remember = () => {
+      lastPosition = scrollY;
+    };
+    addEventListener("scroll", remember);
+    return () => removeEventListener("scroll", remember);
   }, [seed, at]);
   return (
     <>

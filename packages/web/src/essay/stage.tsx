@@ -1,13 +1,14 @@
 // The pictures of a figure.
 
 import { useEffect, useMemo, useState } from "preact/hooks";
-import type { Node, Recording, WrongOpinion } from "../engine/types";
+import { quick } from "../engine/engine";
+import { useAnswer } from "../engine/hooks";
+import type { Node, Recording, ScenarioInput, WrongOpinion } from "../engine/types";
 import { Legend, type MarkName } from "../parts/marks";
 import { ChartView } from "../parts/report";
 import { Cluster, clusterMarks, SampleNote } from "../picture/cluster";
 import { Lanes } from "../picture/lanes";
 import { isMember, observersOf } from "../picture/moment";
-import { Why } from "../picture/why";
 import type { Figure, Run, Scene } from "./figure";
 import { Game } from "./game";
 
@@ -54,11 +55,16 @@ interface Motion {
   speed: number;
 }
 
-function MovingCluster({ recording, time, speed }: Motion & { recording: Recording }) {
+function MovingCluster({
+  recording,
+  time,
+  speed,
+  allowsNames,
+}: Motion & { recording: Recording; allowsNames?: boolean }) {
   const travel = Math.min(TRAVEL_S * speed, MAX_TRAVEL_INTERVALS * recording.interval);
   return (
     <div>
-      <Cluster {...{ recording, time, travel }} />
+      <Cluster {...{ recording, time, travel, allowsNames }} />
       <SampleNote recording={recording} />
     </div>
   );
@@ -73,7 +79,7 @@ function Racer({ run, position, ...motion }: Motion & { run: Run; position: numb
   return (
     <div class="racer">
       <b>{run.title}</b>
-      {recording ? <MovingCluster {...{ recording, ...motion }} /> : <div class="cluster" />}
+      {recording ? <MovingCluster {...{ recording, ...motion }} allowsNames={false} /> : <div class="cluster" />}
       <dl>
         {run.facts?.map(({ name, text, isWorst }) => (
           <div>
@@ -88,7 +94,7 @@ function Racer({ run, position, ...motion }: Motion & { run: Run; position: numb
 
 function marksOf(shows: Figure["shows"], runs: Run[]): MarkName[] {
   const recordings = runs.map((run) => run.recording);
-  const ofCluster = clusterMarks(recordings);
+  const ofCluster = clusterMarks(recordings, !shows.includes("race"));
   if (!shows.includes("lanes")) return runs.length ? ofCluster : [];
   const hasLoss = recordings.some(({ messages }) => messages.some((message) => message.is_lost));
   // The lanes name the faults themselves.
@@ -132,7 +138,17 @@ function WholeRun({ run: { recording, scenario }, time }: { run: Run; time?: num
         showsTruth
         showsTimeout
       />
-      {explained && <Why scenario={scenario} opinion={explained} onClose={() => setAsked(undefined)} />}
+      {explained && <Reason scenario={scenario} opinion={explained} />}
     </>
+  );
+}
+
+/** The answer of `hbsim why`, without its list of events. The essay has no names for monitors. */
+function Reason({ scenario, opinion }: { scenario: ScenarioInput; opinion: WrongOpinion }) {
+  const why = useAnswer(quick, { why: { scenario, wrong_opinion: opinion.number } });
+  return (
+    <p class="why" role="status">
+      {why.latest?.report.answer.replaceAll(opinion.observer, "the monitor").replace(/(^|\. )the/g, "$1The")}
+    </p>
   );
 }

@@ -136,7 +136,11 @@ function ControlView({
               type="radio"
               name={control.name}
               checked={option.value === value}
-              onClick={() => onChange(option.value)}
+              onClick={(event) => {
+                onChange(option.value);
+                // After a click with the mouse, the arrow keys must turn the slide, and not give the next option away.
+                if (event.detail > 0) event.currentTarget.blur();
+              }}
             />
             {option.label}
           </label>
@@ -196,7 +200,12 @@ function Tools({ figure, values, seed, isSlide, scene, loop }: Omit<Props, "onCh
           Show alone
         </a>
       )}
-      <a href={links.scenario} aria-label={`Edit the scenario: ${figure.title}`}>
+      <a
+        href={links.scenario}
+        target={window.self === window.top ? undefined : "_blank"}
+        rel="noreferrer"
+        aria-label={`Edit the scenario: ${figure.title}`}
+      >
         Edit the scenario
       </a>
       {runs.length > 1 && (

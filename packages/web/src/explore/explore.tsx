@@ -21,6 +21,13 @@ const FIRST_SCENARIO = "lossy-network";
 const EDITED_NAME = "scenario.toml";
 const TABS = { replay: "Replay", report: "Report", sweep: "Sweep" };
 
+/** The tables with a kind. Each fault is one, however it is written. */
+const countTables = (text: string) =>
+  text
+    .match(/^[^#\n]*\bkind\s*=/gm)
+    ?.join()
+    .match(/\bkind\s*=/g)?.length;
+
 export function Explore({ link, change }: LinkProps) {
   const name = link.scenario || FIRST_SCENARIO;
   const builtIn = useBuiltIn(name);
@@ -37,8 +44,11 @@ export function Explore({ link, change }: LinkProps) {
   const text = link.text ?? builtInText;
   const hasChanges =
     Boolean(link.set.length || link.in || link.nodes || link.seed) && !original.latest?.data.swept.length;
-  // An added fault has a position among those of the text, and could replace a new one.
-  const edit = (text: string) => change({ text, t: "", window: "", set: link.set.filter((one) => !isAddedFault(one)) });
+  const edit = (edited: string) => {
+    // An added fault has a position among those of the text, and could replace a new one.
+    const keepsFaults = countTables(edited) === countTables(text ?? "");
+    change({ text: edited, t: "", window: "", set: link.set.filter((one) => keepsFaults || !isAddedFault(one)) });
+  };
   return (
     <div class="columns explore">
       <div>

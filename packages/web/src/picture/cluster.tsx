@@ -23,11 +23,14 @@ interface Props {
   time: number;
   /** How long a message is seen, in simulated seconds. */
   travel: number;
+  /** Without names, a cluster looks the same at any size. */
+  allowsNames?: boolean;
   selected?: string;
   onSelect?(name: string): void;
 }
 
-export function Cluster({ recording, time, travel, selected, onSelect }: Props) {
+export function Cluster({ recording, time, travel, allowsNames = true, selected, onSelect }: Props) {
+  const hasNames = allowsNames && recording.members <= MAX_NAMED;
   const [ref, { width, height }] = useSize<HTMLDivElement>();
   const [structure, motion] = [useRef<HTMLCanvasElement>(null), useRef<HTMLCanvasElement>(null)];
   const isDark = useMedia(DARK);
@@ -35,10 +38,10 @@ export function Cluster({ recording, time, travel, selected, onSelect }: Props) 
   const subject = subjectOfNews(recording, time);
   const zoom = theme?.zoom ?? 1;
   const layout = useMemo(
-    () => layoutOf(recording, width / zoom, height / zoom, subject),
-    [recording, width, height, zoom, subject],
+    () => layoutOf(recording, { width: width / zoom, height: height / zoom, hasNames }, subject),
+    [recording, width, height, zoom, hasNames, subject],
   );
-  const moment = { recording, layout, time, subject, selected, standbys: standbysAt(recording, time) };
+  const moment = { recording, layout, time, subject, hasNames, selected, standbys: standbysAt(recording, time) };
 
   const clear = (canvas: HTMLCanvasElement | null) => {
     const context = canvas?.getContext("2d");
@@ -88,7 +91,8 @@ function describe(recording: Recording, time: number): string {
 }
 
 /** The marks that occur in some recordings. */
-export function clusterMarks(recordings: Recording[]): MarkName[] {
+export function clusterMarks(recordings: Recording[], allowsNames = true): MarkName[] {
+  const hasNames = allowsNames && recordings.every(({ members }) => members <= MAX_NAMED);
   const nodes = recordings.flatMap((recording) => recording.nodes);
   const has = (condition: string) => nodes.some(({ states }) => states.some((state) => state.condition === condition));
   const hasVerdict = (wrong: boolean) => nodes.some(({ verdicts }) => verdicts.some((one) => one.wrong === wrong));
@@ -99,13 +103,13 @@ export function clusterMarks(recordings: Recording[]): MarkName[] {
     ],
     ["lost message", recordings.some(({ messages }) => messages.some((message) => message.is_lost))],
     ["probe", recordings.some(({ messages }) => messages.some(({ kind }) => PROBES.includes(kind)))],
-    ["timeout", recordings.some(({ members, heartbeats }) => members <= MAX_NAMED && heartbeats.length > 0)],
+    ["timeout", hasNames && recordings.some(({ heartbeats }) => heartbeats.length > 0)],
     ["requests", recordings.some((recording) => recording.clients)],
     ["backlog", nodes.some((node) => node.waits)],
     ["crashed", has("crashed")],
     ["paused", has("paused")],
     ["cut off", has("partitioned")],
-    ["knows of the crash", has("crashed") && recordings.some(showsNews)],
+    ["knows of the crash", has("crashed") && recordings.some((recording) => showsNews(recording, hasNames))],
     ["declared dead", hasVerdict(false)],
     ["false positive", hasVerdict(true)],
   ];
@@ -119,7 +123,7 @@ export function SampleNote({ recording: { nodes, members, message_share, metrics
     listed < members && `${formatCount(listed)} of ${formatCount(members)} nodes`,
     message_share < 1 &&
       (listed < members ? "some messages" : `${Number((100 * message_share).toPrecision(1))} % of the messages`),
-    metrics.followed_nodes && `verdicts on ${formatCount(metrics.followed_nodes)} nodes`,
+    metrics.followed_nodes && `the fate of only ${formatCount(metrics.followed_nodes)} sampled nodes`,
   ].filter(Boolean);
   return <p class="sample">{notes.length > 0 && `Shown: ${notes.join(", ")}`}</p>;
 }

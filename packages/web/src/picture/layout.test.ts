@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { Node, Recording } from "../engine/types";
-import { layoutOf, shapeOf } from "./layout";
+import { layoutOf, MAX_NAMED, shapeOf } from "./layout";
 
 const [WIDTH, HEIGHT] = [280, 260];
 
@@ -25,7 +25,9 @@ describe.each([
   test.each([3, 13, 14, 60, 500, 5000])("has a place of its own in the picture for each of %d members", (members) => {
     const recording = cluster(members, [...others], hasFixedLinks);
     expect(shapeOf(recording)).toBe(shape);
-    const places = [...layoutOf(recording, WIDTH, HEIGHT).places.values()];
+    const places = [
+      ...layoutOf(recording, { width: WIDTH, height: HEIGHT, hasNames: members <= MAX_NAMED }).places.values(),
+    ];
     expect(places).toHaveLength(recording.nodes.length);
     const isInside = ({ x, y, radius }: (typeof places)[0]) =>
       radius > 0 && radius <= Math.min(x, y, WIDTH - x, HEIGHT - y);

@@ -17,6 +17,12 @@ export interface Box extends Point {
   height: number;
 }
 
+/** The room for a cluster. */
+export interface Frame extends Box {
+  /** Whether members are drawn large, with their names and their timeouts. */
+  hasNames: boolean;
+}
+
 export type Shape = "star" | "tree" | "disc" | "ring";
 
 export interface Layout {
@@ -40,6 +46,8 @@ const MIN_DISTANCE = 11;
 const FILLING = 0.33;
 /** The largest radius of a node, as a share of the shorter side. */
 const LARGEST = 0.07;
+/** A member without a name has at most this share of it. */
+const LARGEST_WITHOUT_NAME = 0.45;
 /** A small circle becomes this much wider if there is room. That leaves more way for its messages. */
 const MAX_STRETCH = 1.55;
 /** The band of a star leaves this share of its radius to the monitors and their messages. */
@@ -58,15 +66,17 @@ export function shapeOf({ nodes, has_fixed_links }: Recording): Shape {
 const SHAPES = { star, tree, disc, ring };
 
 /** `subject` is the node whose crash is the news. A disc has it in its centre. */
-export function layoutOf(recording: Recording, width: number, height: number, subject?: Node): Layout {
+export function layoutOf(recording: Recording, frame: Omit<Frame, "x" | "y">, subject?: Node): Layout {
+  const { width, height } = frame;
   const top = recording.clients ? CLIENTS_HEIGHT * height : 0;
-  const layout = SHAPES[shapeOf(recording)](recording, { x: 0, y: top, width, height: height - top }, subject);
+  const layout = SHAPES[shapeOf(recording)](recording, { ...frame, x: 0, y: top, height: height - top }, subject);
   if (recording.clients) layout.places.set(CLIENTS, { x: width / 2, y: 0.4 * top, radius: 0.28 * top });
   return layout;
 }
 
 const centreOf = ({ x, y, width, height }: Box): Point => ({ x: x + width / 2, y: y + height / 2 });
 const largestIn = ({ width, height }: Box) => LARGEST * Math.min(width, height);
+const largestMemberIn = (frame: Frame) => (frame.hasNames ? 1 : LARGEST_WITHOUT_NAME) * largestIn(frame);
 const isEverCutOff = (node: Node) => node.states.some((state) => state.condition === "partitioned");
 
 /** Those that a partition cuts off come last, so that one wall can enclose them. */
@@ -90,10 +100,10 @@ function row(count: number, { x, width }: Box, y: number, largest: number): Plac
 }
 
 /** Fills a disc from the inside out, except for a hole with this share of its radius. */
-function sunflower(count: number, box: Box, hole: number): Place[] {
+function sunflower(count: number, box: Frame, hole: number): Place[] {
   const [centre, outer] = [centreOf(box), Math.min(box.width, box.height) / 2];
   const distance = outer * Math.sqrt((Math.PI * (1 - hole ** 2)) / count);
-  const radius = Math.min(largestIn(box), FILLING * 0.85 * distance);
+  const radius = Math.min(largestMemberIn(box), FILLING * 0.85 * distance);
   return Array.from({ length: count }, (_, index) => {
     // The first place is the centre itself, so all others keep a little more distance.
     const filled = index === 0 ? 0 : (index + 0.7) / count;
@@ -104,17 +114,17 @@ function sunflower(count: number, box: Box, hole: number): Place[] {
 }
 
 /** Places around the centre, clockwise from the top. */
-function circle(count: number, box: Box): Place[] {
+function circle(count: number, box: Frame): Place[] {
   const [centre, outer] = [centreOf(box), Math.min(box.width, box.height) / 2];
   const distance = (2 * Math.PI * outer) / count;
   if (distance < MIN_DISTANCE) {
     const angleOf = ({ x, y }: Point) => Math.atan2(centre.x - x, y - centre.y);
     return sunflower(count, box, HOLE).sort((one, other) => angleOf(one) - angleOf(other));
   }
-  const radius = Math.min(largestIn(box), FILLING * 0.7 * distance);
+  const radius = Math.min(largestMemberIn(box), FILLING * 0.7 * distance);
   // A node with a name also has a note below it.
-  const margin = radius + (count <= MAX_NAMED ? 24 : 8);
-  const across = Math.min(box.width / 2, count <= MAX_NAMED ? MAX_STRETCH * outer : outer) - margin;
+  const margin = radius + (box.hasNames ? 24 : 8);
+  const across = Math.min(box.width / 2, box.hasNames ? MAX_STRETCH * outer : outer) - margin;
   return Array.from({ length: count }, (_, index) => {
     // No node is right below the centre, where the name of a monitor is.
     const angle = (2 * Math.PI * (index + (count % 2 ? 0 : 0.5))) / count;
@@ -123,7 +133,7 @@ function circle(count: number, box: Box): Place[] {
 }
 
 /** The area of a monitor grows with its messages, as far as the room allows. */
-function sizeByLoad({ messages, message_share, nodes, from, until, interval }: Recording, box: Box) {
+function sizeByLoad({ messages, message_share, nodes, from, until, interval }: Recording, box: Frame) {
   /** A monitor that handles this many messages in an interval has the full size. */
   const FULL_LOAD = 10_000;
   // Only the messages of these nodes are a sample. All others are recorded in full.
@@ -139,7 +149,7 @@ function sizeByLoad({ messages, message_share, nodes, from, until, interval }: R
   };
 }
 
-function star(recording: Recording, box: Box): Layout {
+function star(recording: Recording, box: Frame): Layout {
   const [members, monitors] = [membersOf(recording), recording.nodes.filter((node) => !isMember(node))];
   const linked = someOf(members, MAX_LINKS);
   const links = someOf(monitors, MAX_NAMED).flatMap(({ name }) =>
@@ -147,7 +157,7 @@ function star(recording: Recording, box: Box): Layout {
   );
   const [centre, largest] = [centreOf(box), largestIn(box)];
   // A few members stand in a row between their clients and their monitor.
-  if (recording.clients && members.length <= MAX_NAMED) {
+  if (recording.clients && box.hasNames) {
     const names = members.flatMap(({ name }) => (recording.clients?.has_standbys ? [name, standbyOf(name)] : [name]));
     const inRow = row(names.length, box, box.y + 0.3 * box.height, largest);
     const below = placesOf(monitors, row(monitors.length, box, box.y + 0.8 * box.height, largest));
@@ -159,7 +169,7 @@ function star(recording: Recording, box: Box): Layout {
     return { places: new Map(placesOf([...members, ...monitors], row(2, box, centre.y, radius))), links, regions: [] };
   }
   const hole = 0.8 * HOLE * Math.min(box.width, box.height);
-  const size = members.length <= MAX_NAMED ? () => largest : sizeByLoad(recording, box);
+  const size = box.hasNames ? () => largest : sizeByLoad(recording, box);
   const inside = row(monitors.length, { ...box, x: centre.x - hole / 2, width: hole }, centre.y, hole).map(
     (place, index) => ({ ...place, radius: Math.min(1.2 * place.radius, size(monitors[index] as Node)) }),
   );
@@ -179,7 +189,7 @@ function grid(count: number, box: Box, distance: number, radius: number): Place[
 }
 
 /** The global monitors at the top, the coordinators below them, and each region below its coordinators. */
-function tree(recording: Recording, box: Box): Layout {
+function tree(recording: Recording, box: Frame): Layout {
   /** The heights of the three levels, and the share of its width that a region leaves to its neighbours. */
   const [GLOBALS, COORDINATORS, MEMBERS, GAP] = [0.14, 0.4, 0.54, 0.22];
   const withRole = (role: Node["role"]) => recording.nodes.filter((node) => node.role === role);
@@ -190,8 +200,8 @@ function tree(recording: Recording, box: Box): Layout {
   const membersIn = (region?: string) => members.filter((node) => node.region === region);
   const most = Math.max(...names.map((name) => membersIn(name).length));
   const distance = Math.min(0.9 * Math.sqrt(((width - gap) * height) / most), width - gap);
-  const radius = Math.min(largestIn(box), FILLING * distance);
-  const size = members.length <= MAX_NAMED ? () => 0.8 * largestIn(box) : sizeByLoad(recording, box);
+  const radius = Math.min(largestMemberIn(box), FILLING * distance);
+  const size = box.hasNames ? () => 0.8 * largestIn(box) : sizeByLoad(recording, box);
   const level = (nodes: Node[], within: Box, share: number) =>
     nodes.map((node, index): [string, Place] => {
       const places = row(nodes.length, within, box.y + share * box.height, size(node));
@@ -217,7 +227,7 @@ function tree(recording: Recording, box: Box): Layout {
 }
 
 /** The links are those on which messages were recorded. */
-function ring(recording: Recording, box: Box): Layout {
+function ring(recording: Recording, box: Frame): Layout {
   const members = recording.nodes.filter(isMember);
   const pairs = new Set(recording.messages.map(({ from, to }) => [from, to].sort().join(" ")));
   const links = someOf([...pairs], 4 * MAX_LINKS).map((pair) => pair.split(" ") as [string, string]);
@@ -228,13 +238,13 @@ function ring(recording: Recording, box: Box): Layout {
  * Nodes that choose their partners at random have no neighbours, so any order is as true as another. Here, those that learn
  * of the crash first are nearest to it, and each is near the node that told it. Thus the news spreads as a wave.
  */
-function disc(recording: Recording, box: Box, subject?: Node): Layout {
+function disc(recording: Recording, box: Frame, subject?: Node): Layout {
   const members = membersOf(recording);
   // Smaller nodes leave room for the lines between them.
-  const shrink = recording.rumours.length > 0 && members.length > MAX_NAMED ? 0.7 : 1;
+  const shrink = recording.rumours.length > 0 && !box.hasNames ? 0.7 : 1;
   const all = sunflower(members.length, box, 0).map((place) => ({ ...place, radius: shrink * place.radius }));
   // A node with a name must stay in its place.
-  if (members.length <= MAX_NAMED) return { places: new Map(placesOf(members, all)), links: [], regions: [] };
+  if (box.hasNames) return { places: new Map(placesOf(members, all)), links: [], regions: [] };
 
   const knowsSince = new Map(subject?.opinions.filter((one) => one.dead).map((one) => [one.observer, one.from]));
   const timeOf = (node: Node) => (node === subject ? -1 : (knowsSince.get(node.name) ?? recording.until));

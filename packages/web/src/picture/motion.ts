@@ -2,7 +2,7 @@
 
 import { formatDuration } from "report-charts";
 import type { Message } from "../engine/types";
-import { CLIENTS, MAX_NAMED, type Place, type Point, someOf, standbyOf } from "./layout";
+import { CLIENTS, type Place, type Point, someOf, standbyOf } from "./layout";
 import { conditionsAt, faultAt, getsRequests, isMember, waitAt } from "./moment";
 import type { Pen } from "./pen";
 import type { Moment } from "./structure";
@@ -20,7 +20,7 @@ const FLOW_SPEED = 14;
 export function drawMotion(pen: Pen, moment: Moment, travel: number) {
   drawRequests(pen, moment, travel);
   drawMessages(pen, moment, travel);
-  if (moment.recording.members > MAX_NAMED) return;
+  if (!moment.hasNames) return;
   drawTimeouts(pen, moment);
   drawBacklogs(pen, moment);
 }
@@ -42,8 +42,8 @@ function shareOfWay({ sent, at, kind, is_lost }: Message, time: number, travel: 
 }
 
 /** Heartbeats are comets, and probes are arrowheads. So even a still picture shows who sends to whom. */
-function drawMessages(pen: Pen, { recording, layout, time }: Moment, travel: number) {
-  const size = recording.members <= MAX_NAMED ? 0.33 * pen.theme.fontSize : 0.16 * pen.theme.fontSize;
+function drawMessages(pen: Pen, { recording, layout, time, hasNames }: Moment, travel: number) {
+  const size = hasNames ? 0.33 * pen.theme.fontSize : 0.16 * pen.theme.fontSize;
   for (const message of recording.messages) {
     const share = shareOfWay(message, time, travel, recording.interval);
     if (share < 0 || share > 1) continue;
@@ -116,7 +116,7 @@ function drawBacklogs(pen: Pen, { recording, layout, time }: Moment) {
     const bar = (share: number) => () => pen.box(left, y + height * (0.5 - share), width, height * share, 2);
     pen.draw({ fill: "line" }, bar(1));
     pen.draw({ fill: "request" }, bar(wait / longest));
-    const above = { x: left + width / 2, y: y - height / 2 - 0.7 * pen.theme.fontSize };
-    if (wait > SHORTEST_WAIT_S) pen.text(formatDuration(wait, 2), above, "ink");
+    const below = { x: left - width, y: y + height / 2 + 0.7 * pen.theme.fontSize };
+    if (wait > SHORTEST_WAIT_S) pen.text(formatDuration(wait, 2), below, "ink");
   }
 }

@@ -1,7 +1,7 @@
 // Draws what changes only now and then: links, walls and nodes.
 
 import type { Node, Recording } from "../engine/types";
-import { CLIENTS, type Layout, MAX_NAMED, type Place, type Point, standbyOf } from "./layout";
+import { CLIENTS, type Layout, type Place, type Point, standbyOf } from "./layout";
 import { appliesAt, conditionsAt, faultAt, getsRequests, isMember, nameOf, verdictAt } from "./moment";
 import type { Colour, Pen, Style } from "./pen";
 
@@ -12,6 +12,7 @@ export interface Moment {
   time: number;
   /** The node whose crash is the news. */
   subject?: Node;
+  hasNames: boolean;
   standbys: string[];
   selected?: string;
 }
@@ -24,7 +25,7 @@ const MAX_ENLARGED = 20;
 /** A smaller node has no room for its name. */
 const SMALLEST_NAMED = 9;
 /** A narrower region has no room for a word above its coordinator. */
-const NARROWEST_NAMED_REGION = 70;
+const NARROWEST_NAMED_REGION = 76;
 
 const grown = (place: Place, factor: number, pixels = 0): Place => ({
   ...place,
@@ -41,15 +42,15 @@ export function changesOf({ nodes, rumours, clients }: Recording): number[] {
 }
 
 /** Whether the picture shows who knows of a crash. A single monitor with a few nodes has its rings for that. */
-export const showsNews = ({ members, has_fixed_links }: Recording) => members > MAX_NAMED || !has_fixed_links;
+export const showsNews = ({ has_fixed_links }: Recording, hasNames: boolean) => !hasNames || !has_fixed_links;
 
 export function drawStructure(pen: Pen, moment: Moment) {
-  const { recording, layout, time, subject } = moment;
-  const opinions = showsNews(recording) && subject && faultAt(subject, time) ? subject.opinions : [];
+  const { recording, layout, time, subject, hasNames } = moment;
+  const opinions = showsNews(recording, hasNames) && subject && faultAt(subject, time) ? subject.opinions : [];
   // Where nodes pass news on, a suspicion is not yet knowledge. A coordinator, though, reports its suspicion as a death.
   const known = opinions.filter((one) => appliesAt(one, time) && (one.dead || recording.has_fixed_links));
   const knowing = new Set(known.map((opinion) => opinion.observer));
-  const isNamed = (node: Node) => recording.members <= MAX_NAMED && placeOf(layout, node).radius >= SMALLEST_NAMED;
+  const isNamed = (node: Node) => hasNames && placeOf(layout, node).radius >= SMALLEST_NAMED;
 
   drawRegions(pen, layout);
   drawWalls(pen, moment);
@@ -83,14 +84,13 @@ function distanceFromLine({ x, y }: Point, from: Point, to: Point): number {
 }
 
 /** Large discs around the nodes that are cut off merge into one island. That works for any choice of nodes. */
-function drawWalls(pen: Pen, { recording, layout, time }: Moment) {
+function drawWalls(pen: Pen, { recording, layout, time, hasNames }: Moment) {
   const cutOff = recording.nodes.filter((node) => conditionsAt(node, time).includes("partitioned"));
   const shores = cutOff
     .map((node) => placeOf(layout, node))
     .map((place) => grown(place, 1, Math.min(12, 2 + 2 * place.radius)));
   // Few nodes are too far apart for that, so they also get bridges where no other node is in the way.
-  const bridges =
-    recording.members <= MAX_NAMED ? shores.slice(1).map((to, index) => [shores[index] ?? to, to] as const) : [];
+  const bridges = hasNames ? shores.slice(1).map((to, index) => [shores[index] ?? to, to] as const) : [];
   const others = bridges.length
     ? recording.nodes.filter((node) => !cutOff.includes(node)).map((node) => placeOf(layout, node))
     : [];
@@ -163,6 +163,7 @@ function drawDots(pen: Pen, { layout, time }: Moment, nodes: Node[], knowing: Se
   for (const node of crashed) {
     const own = placeOf(layout, node);
     const place = { ...own, radius: Math.max(own.radius, crashed.length > MAX_ENLARGED ? 0 : SMALLEST_CRASH) };
+    if (place.radius > own.radius) pen.draw({ fill: "panel", stroke: "ink" }, () => pen.circle(grown(place, 2)));
     if (verdictAt(node, time)) pen.draw({ fill: "dead", stroke: "panel" }, () => pen.square(grown(place, 1.15)));
     else pen.draw({ fill: "crashed", stroke: "panel" }, () => pen.circle(place));
     if (place.radius >= SMALLEST_CRASH) pen.draw({ stroke: "paper", width: 1.6 }, () => pen.cross(grown(place, 0.42)));
@@ -207,7 +208,7 @@ function drawNode(
   const isLeader = conditionsAt(node, time).includes("leader");
   if (isLeader) pen.text("★ leader", above, "knows");
   if (isNamed && fault && fault.condition !== "partitioned") pen.text(nameOf(fault), below, "ink");
-  else if (role && !hasCrashed && place.radius > 0.35 * role.length * pen.theme.fontSize)
+  else if (role && node.role === "monitor" && !hasCrashed && place.radius > 0.35 * role.length * pen.theme.fontSize)
     pen.text(role, place, "paper", { isOnFill: true });
   else if (role && !isMember(node)) pen.text(role, layout.regions.length ? above : below, "muted");
 }

@@ -9,8 +9,7 @@ import { Result } from "../parts/status";
 interface Props {
   scenario: ScenarioInput;
   opinion: WrongOpinion;
-  /** Without it, the advice has no buttons. */
-  onApply?(setting: string): void;
+  onApply(setting: string): void;
   onClose(): void;
 }
 
@@ -34,12 +33,11 @@ export function Why({ scenario, opinion, onApply, onClose }: Props) {
                 <Blocks blocks={report.overview} />
               </details>
               <div class="row">
-                {onApply &&
-                  advice.map((setting) => (
-                    <button type="button" onClick={() => onApply(setting)}>
-                      Try {setting}
-                    </button>
-                  ))}
+                {advice.map((setting) => (
+                  <button type="button" onClick={() => onApply(setting)}>
+                    Try {setting}
+                  </button>
+                ))}
                 <button type="button" onClick={onClose}>
                   Close
                 </button>

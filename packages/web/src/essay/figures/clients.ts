@@ -18,7 +18,7 @@ export const clients: Figure = {
   async simulate(scenario, ask, { timeout }) {
     const [run, rows] = [await runOf(scenario, ask), await sweepOf(scenario, TIMEOUTS, ask)];
     const chosen = rows.find((row) => row.timeout_s === Number(timeout)) ?? {};
-    const [all, wrong] = ["", "_false_positive"].map((cause) => formatRoughly(failedIn(chosen, cause)));
+    const [all, wrong] = ["", "_false_positive"].map((cause) => formatRoughly(Math.round(failedIn(chosen, cause))));
     const sentence = `With ${timeout} s, about ${all} requests fail in two minutes. Restarts after false positives cause ${wrong} of them.`;
     const curve = (name: string, cause: string, colour: string) => {
       const points = rows.map((row) => [row.timeout_s, failedIn(row, cause)]);
@@ -29,11 +29,11 @@ export const clients: Figure = {
       x: { label: "timeout", unit: "seconds", logarithmic: false },
       y: { label: "", unit: "number", logarithmic: false },
       curves: [
-        curve("all", "", "var(--ink)"),
+        curve("sum", "", "var(--ink)"),
         curve("crash", "_crash", "var(--dead)"),
         curve("false positives", "_false_positive", "var(--false-positive)"),
       ],
-      vertical_lines: [{ at: Number(timeout), label: `${timeout} s` }],
+      vertical_lines: [{ at: Number(timeout), label: "your timeout" }],
     };
     return {
       sentence,
@@ -47,7 +47,7 @@ export const clients: Figure = {
 
 export const cascade: Figure = {
   name: "cascade",
-  title: "The health check causes the outage",
+  title: "The monitor takes the cluster down",
   scenario: scenarioFile("cascade"),
   shows: ["cluster"],
   controls: [

@@ -22,6 +22,8 @@ const TOPOLOGIES: Record<string, (nodes: number) => string[]> = {
 
 /** As in race.toml. */
 const CRASH_AT_S = 4;
+/** The picture ends just before the partition does. */
+const UNTIL_S = 19.5;
 /** The partition cuts off one node in this many. */
 const CUT_OFF_ONE_IN = 5;
 
@@ -29,10 +31,14 @@ interface Row {
   name: string;
   /** More is worse. What has not happened by the end is infinite. */
   of(recording: Recording): number;
-  format(value: number): string;
+  format(value: number, recording: Recording): string;
+  /** A mean over the run is low if the busiest node is dead. Then it is no merit. */
+  isLoad?: boolean;
 }
 
-const time = (seconds: number) => (Number.isFinite(seconds) ? duration(seconds) : "not yet");
+function time(seconds: number, { metrics }: Recording): string {
+  return Number.isFinite(seconds) ? duration(seconds) : metrics.undetected ? "never" : "after the end";
+}
 
 export const ROWS: Row[] = [
   { name: "first knows", of: ({ metrics }) => metrics.detection_first_s_mean ?? Infinity, format: time },
@@ -40,22 +46,28 @@ export const ROWS: Row[] = [
   { name: "crashes missed", of: ({ metrics }) => metrics.undetected ?? 0, format: formatCount },
   { name: "false positives", of: ({ metrics }) => metrics.false_positives ?? 0, format: formatCount },
   {
-    name: "busiest node, messages",
+    name: "load of the busiest",
     of: ({ metrics }) => metrics.busiest_node_messages_per_s ?? 0,
     format: (rate) => `${formatRoughly(rate)}/s`,
+    isLoad: true,
   },
-  { name: "all traffic", of: ({ metrics }) => metrics.bytes_per_s ?? 0, format: (rate) => formatByteRate(rate, 2) },
+  {
+    name: "all traffic",
+    of: ({ metrics }) => metrics.bytes_per_s ?? 0,
+    format: (rate) => formatByteRate(rate, 2),
+    isLoad: true,
+  },
   { name: "extra nodes", of: ({ nodes, members }) => nodes.length - members, format: formatCount },
 ];
 
 /** A value only counts as the worst if it exceeds the best by this factor. One run cannot show smaller differences. */
 const CLEARLY_WORSE = 1.2;
 
-function withFacts(run: Run, all: Run[]): Run {
-  const facts = ROWS.map(({ name, of, format }) => {
+function withFacts(run: Run, all: Run[], comparesLoad: boolean): Run {
+  const facts = ROWS.map(({ name, of, format, isLoad }) => {
     const [value, values] = [of(run.recording), all.map(({ recording }) => of(recording))];
     const isWorst = value * CLEARLY_WORSE >= Math.max(...values) && value > CLEARLY_WORSE * Math.min(...values);
-    return { name, text: format(value), isWorst };
+    return { name, text: format(value, run.recording), isWorst: isWorst && (comparesLoad || !isLoad) };
   });
   return { ...run, facts };
 }
@@ -90,8 +102,8 @@ function sentenceOf(fault: string | undefined, runs: Run[]): string {
   const [central, gossip] = [metricsOf("centralized"), metricsOf("gossip")];
   if (fault === "split") {
     return (
-      `A fifth of the nodes is cut off. One monitor has ${counted(central.false_positives ?? 0, "false positive")}, ` +
-      `and gossip has ${formatCount(gossip.false_positives ?? 0)}.`
+      "The node crashes, and a partition cuts off a fifth of the others. " +
+      `One monitor has ${counted(central.false_positives ?? 0, "false positive")}. Gossip has them too, only later.`
     );
   }
   const [many, few] = [central, gossip].map((metrics) => formatRoughly(metrics.busiest_node_messages_per_s ?? 0));
@@ -124,8 +136,13 @@ export const race: Figure = {
     const slowest = Math.max(...runs.map(({ recording }) => recording.metrics.detection_majority_s_mean ?? 0));
     return {
       sentence: sentenceOf(values.fault, runs),
-      runs: runs.map((run) => withFacts(run, runs)),
-      playback: { from: 2, until: 19.5, speed: 1.5, still: CRASH_AT_S + slowest + 0.01 },
+      runs: runs.map((run) => withFacts(run, runs, values.fault !== "busiest")),
+      playback: {
+        from: 2,
+        until: UNTIL_S,
+        speed: 1.5,
+        still: values.fault === "split" ? UNTIL_S : CRASH_AT_S + slowest + 0.01,
+      },
     };
   },
 };

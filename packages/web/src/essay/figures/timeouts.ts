@@ -167,7 +167,7 @@ export const tradeOff: Figure = {
           upper_limits: [],
         },
       ],
-      vertical_lines: [{ at: chosen.detected_s_mean, label: `timeout ${timeout} s` }],
+      vertical_lines: [{ at: chosen.detected_s_mean, label: "your timeout" }],
     };
     const title = `Each point is a timeout, simulated for ${formatCount(chosen.replications ?? 0)} days`;
     return { sentence, scenario, runs: [], rows, chart: { title, summary: sentence, drawing } };
@@ -196,7 +196,7 @@ export const phi: Figure = {
     const rows = (await ask<Metrics[]>({ run: { scenario } })).data;
     const sentence =
       `The detector has learned a timeout of ${duration(meanTimeout(run.recording))}. ` +
-      `In 50 such minutes, it causes ${falsePositives(rows[0] ?? {})}.`;
+      `It causes ${falsePositives(rows[0] ?? {})} in 50 minutes.`;
     return { sentence, runs: [run], rows };
   },
 };

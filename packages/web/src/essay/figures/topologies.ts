@@ -1,7 +1,7 @@
 // The figures about who watches whom.
 
 import type { Recording } from "../../engine/types";
-import { formatCount, formatRoughly } from "../../parts/words";
+import { counted, formatCount, formatRoughly } from "../../parts/words";
 import { stepsOfKnowing } from "../../picture/moment";
 import { choice, duration, type Figure, oneRun, runOf, scenarioFile, slider, timeouts } from "../figure";
 
@@ -14,12 +14,8 @@ export const partition: Figure = {
     timeouts([3, 6, 9, 12, 15], 3),
     choice("quorum", "who decides", { 1: ["any node"], 3: ["a quorum of three", "topology.quorum=3"] }),
   ],
-  simulate: oneRun({ speed: 1.5, still: 15.5 }, ({ nodes, metrics: { split_brain_s } }) => {
-    const count = nodes.filter((node) => node.verdicts.length > 0).length;
-    const verdicts = count
-      ? `${count} of the ${nodes.length} living nodes are declared dead.`
-      : "No node is declared dead.";
-    return `${verdicts} ${split_brain_s ? `The split brain lasts ${duration(split_brain_s)}.` : "There is no split brain."}`;
+  simulate: oneRun({ speed: 1.5, still: 15.5 }, ({ metrics: { false_positives = 0, split_brain_s } }) => {
+    return `The partition causes ${counted(false_positives, "false positive")}. ${split_brain_s ? `The split brain lasts ${duration(split_brain_s)}.` : "There is no split brain."}`;
   }),
 };
 
