@@ -79,7 +79,10 @@ function Page() {
 
   const { View } = VIEWS[link.screen];
   const isAlone = Boolean(link.embed) || (link.screen === "learn" && FIGURES.some(({ name }) => name === link.figure));
-  useLayoutEffect(() => () => scrollTo(0, 0), [link.screen, link.figure]);
+  // Another screen begins at its top. Only the essay knows better where its reader was.
+  useLayoutEffect(() => {
+    if (link.screen !== "learn" || link.figure) scrollTo(0, 0);
+  }, [link.screen, link.figure]);
   const change = (changes: Partial<Link>) => setState(({ link }) => ({ link: { ...link, ...changes } }));
   return (
     <div class={link.screen === "learn" ? "page learn" : "page"}>

@@ -108,6 +108,16 @@ test("the arrow keys lead through all figures, and back to the essay", async ({ 
   await expect(page.locator("article").locator(figure(page, "clients"))).toBeInViewport();
 });
 
+test("a reader returns to the same place", async ({ page }) => {
+  await open(page);
+  await (await show(page, "monitor")).getByRole("link", { name: /^Show alone/ }).click();
+  await page.getByRole("link", { name: "Next" }).click();
+  await page.getByRole("link", { name: /^Edit the scenario/ }).click();
+  await expect(page.locator(".explore")).toBeVisible();
+  await page.evaluate(() => history.go(-3));
+  await expect(page.locator("article").locator(figure(page, "monitor"))).toBeInViewport();
+});
+
 test("the address of a figure keeps its values, and leads to its scenario", async ({ page }) => {
   await open(page);
   const partition = await show(page, "partition");

@@ -42,7 +42,7 @@ test("a link to another moment moves the clock", async ({ page }) => {
 
 test("a number can be typed while the time runs", async ({ page }) => {
   await open(page, "#/explore?scenario=gc-pauses&nodes=6");
-  await page.getByRole("button", { name: "Play" }).click();
+  await page.getByRole("button", { name: "Play", exact: true }).click();
   const field = page.getByLabel("timeout, as a number");
   await field.selectText();
   await field.pressSequentially("7.5\n", { delay: 100 });
@@ -63,7 +63,7 @@ test("Space starts and stops the time", async ({ page }) => {
   await page.keyboard.press("Space");
   await expect(page.locator(".time")).toHaveText(/^[2-9]/);
   await page.keyboard.press("Space");
-  await expect(page.getByRole("button", { name: "Play" })).toBeVisible();
+  await expect(page.getByRole("button", { name: "Play", exact: true })).toBeVisible();
 });
 
 test("a suggestion of the scenario is a button, and its prose is not in the editor", async ({ page }) => {

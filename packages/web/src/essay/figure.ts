@@ -117,7 +117,9 @@ export function valuesOf({ controls }: Figure, settings: string[] = []): Values 
 }
 
 export function withSettings(scenario: ScenarioInput, settings: string[]): ScenarioInput {
-  return { ...scenario, set: [...scenario.set, ...settings.map(assignment)] };
+  const changes = settings.map(assignment);
+  const kept = scenario.set.filter(({ key }) => changes.every((change) => change.key !== key));
+  return { ...scenario, set: [...kept, ...changes] };
 }
 
 /** `settings` are those of the figure's action. */
