@@ -15,7 +15,7 @@ const MONITOR = "m0";
 const [SPAN_S, SPAN_ON_PHONE_S, SCALE_S] = [22, 12, 6];
 
 /** The result in words. A crash that was missed counts as much as one that was found. */
-export function scoreOf(nodes: Node[]): string {
+function scoreOf(nodes: Node[]): string {
   const crashes = nodes.flatMap((node) =>
     node.states
       .filter((state) => state.condition === "crashed")

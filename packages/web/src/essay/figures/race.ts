@@ -40,7 +40,7 @@ function time(seconds: number, { metrics }: Recording): string {
   return Number.isFinite(seconds) ? duration(seconds) : metrics.undetected ? "never" : "after the end";
 }
 
-export const ROWS: Row[] = [
+const ROWS: Row[] = [
   { name: "first knows", of: ({ metrics }) => metrics.detection_first_s_mean ?? Infinity, format: time },
   { name: "all observers know", of: ({ metrics }) => metrics.detection_all_s_mean ?? Infinity, format: time },
   { name: "crashes missed", of: ({ metrics }) => metrics.undetected ?? 0, format: formatCount },
