@@ -83,7 +83,7 @@ def test_a_sweep_that_has_failed_continues_with_its_missing_shards() -> None:
     with FailingExecutor(successes=3) as executor, pytest.raises(ConnectionError):
         hbsim.sweep("small.toml", VALUES, executor=executor, shards=8, out="out")
     with FailingExecutor(successes=8) as executor:
-        other = hbsim.sweep("small.toml", VALUES, executor=executor, shards=8, seed=2, out="out")
+        other = hbsim.sweep("small.toml", VALUES, executor=executor, shards=8, seed=2, out="out", all_columns=True)
         assert executor.tasks == 8 and set(other.seed) == {2}, "another sweep does not use these shards"
     with FailingExecutor(successes=5) as executor:
         continued = hbsim.sweep("small.toml", VALUES, executor=executor, shards=8, out="out", replace=True)
