@@ -9,13 +9,15 @@ use crate::csv_table::CsvTable;
 use crate::program::hbsim_ok;
 
 /// Each has a timeout of about 6 s.
-const TOPOLOGIES: [&str; 9] = [
+const TOPOLOGIES: [&str; 11] = [
     "kind = 'centralized'",
     "kind = 'centralized', monitors = 3, quorum = 2",
     "kind = 'centralized', monitors = 2, redundancy = 'standby'",
     "kind = 'pull'",
     "kind = 'pull', answered_by = 'host'",
+    "kind = 'pull', monitors = 3, quorum = 2",
     "kind = 'hierarchical'",
+    "kind = 'hierarchical', globals = 3, quorum = 2",
     "kind = 'gossip'",
     "kind = 'gossip', exchange = 'digests', verdict_by = 'majority'",
     "kind = 'swim'",
@@ -68,6 +70,16 @@ fn nobody_waits_for_a_node_that_has_not_joined() {
         assert_eq!((counts.leaves, counts.joins.count), (0, 3), "{topology}: n7 comes after the end");
         assert_eq!((run.outcome.crashes.len(), run.outcome.false_suspicions_total()), (0, 0), "{topology}");
         assert_eq!(run.clients().failed_total(), 0.0, "{topology}");
+    }
+}
+
+#[test]
+fn a_node_that_joins_before_any_message_arrives_is_no_false_positive() {
+    let growth = "network.latency = { kind = 'constant', value = '50ms' }\n\
+                  faults = [{ kind = 'join', nodes = 'n4..n7', at = '0s', stagger = '20s' }]";
+    for topology in TOPOLOGIES {
+        let run = simulate(topology, growth);
+        assert_eq!((run.outcome.false_positives, run.leaves_and_joins().joins.count), (0, 4), "{topology}");
     }
 }
 

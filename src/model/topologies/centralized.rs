@@ -479,6 +479,14 @@ impl Topology for Centralized {
         }
     }
 
+    fn begin_without(&self, state: &mut State, context: &mut impl Context<Self>, member: NodeId) {
+        let group = match state.as_deref_mut() {
+            Some(RoleState::Monitor(monitor_state)) => Some(&mut monitor_state.group),
+            _ => None,
+        };
+        self.monitors.begin_without(group, context, member);
+    }
+
     fn leave(&self, _: &mut State, context: &mut impl Context<Self>) {
         context.cluster().all_monitors().for_each(|monitor| send(context, monitor, Message::Leave));
     }

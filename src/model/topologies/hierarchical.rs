@@ -328,6 +328,13 @@ impl Topology for Hierarchical {
         }
     }
 
+    fn begin_without(&self, node: &mut Node, context: &mut impl Context<Self>, member: NodeId) {
+        match node {
+            Node::Global(global) if context.now() == Time::ZERO => global.begin_without(self, context, member),
+            _ => context.subject_left(member, Time::ZERO),
+        }
+    }
+
     fn leave(&self, _: &mut Node, context: &mut impl Context<Self>) {
         for coordinator in self.coordinators_of(context.cluster(), context.me()) {
             context.send(NodeId(coordinator), Message::Leave);

@@ -440,6 +440,11 @@ impl Topology for Pull {
         }
     }
 
+    fn begin_without(&self, state: &mut State, context: &mut impl Context<Self>, member: NodeId) {
+        let group = state.as_mut().and_then(|prober| prober.group.as_mut());
+        self.monitors.begin_without(group, context, member);
+    }
+
     fn leave(&self, _: &mut State, context: &mut impl Context<Self>) {
         if self.leaves == Some(LeaveBy::Message) {
             context.cluster().all_monitors().for_each(|monitor| context.send(monitor, Message::Leave));

@@ -65,6 +65,23 @@ impl Global {
         }
     }
 
+    /// The run begins without a member, and everybody knows that. Reports and votes could arrive after it has joined.
+    pub(super) fn begin_without(
+        &mut self,
+        config: &Hierarchical,
+        context: &mut impl Context<Hierarchical>,
+        member: NodeId,
+    ) {
+        let (me, cluster, vote) = (context.me(), context.cluster(), Vote { subject: member, dead: true });
+        let coordinator = NodeId(config.coordinators_of(cluster, member).start);
+        self.on_reported_verdict(config, context, coordinator, Time::ZERO, vote);
+        if config.quorum.needs_votes() {
+            for voter in cluster.nodes_with_role(NodeRole::Global).filter(|voter| *voter != me) {
+                self.on_vote(config, context, voter, Time::ZERO, vote);
+            }
+        }
+    }
+
     /// A coordinator has sent a report or a verdict, so it is alive and active.
     pub(super) fn on_coordinator_alive(
         &mut self,

@@ -334,6 +334,23 @@ impl Monitors {
         Self::apply_failover(failover_state, context, action)
     }
 
+    /// An observer has just started, and a member is away as planned. `group` is `None` for a member.
+    pub(in crate::model::topologies) fn begin_without<T: MonitoredTopology>(
+        &self,
+        group: Option<&mut MonitorGroupState>,
+        context: &mut impl Context<T>,
+        member: NodeId,
+    ) {
+        context.subject_left(member, Time::ZERO);
+        // All monitors know with which members the run begins. Their votes could arrive after the member has joined.
+        if let Some(group) = group.filter(|_| self.quorum.needs_votes() && context.now() == Time::ZERO) {
+            let (me, vote) = (context.me(), Vote { subject: member, dead: true });
+            for voter in context.cluster().all_monitors().filter(|voter| *voter != me) {
+                self.quorum.count_expiring_vote(&mut group.quorum_state, context, (voter, Time::ZERO), vote);
+            }
+        }
+    }
+
     /// An observer has changed its opinion. `group` is `None` for a member that watches the monitors.
     pub(in crate::model::topologies) fn on_verdict<T: MonitoredTopology>(
         &self,
