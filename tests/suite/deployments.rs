@@ -83,6 +83,24 @@ fn a_node_that_joins_before_any_message_arrives_is_no_false_positive() {
     }
 }
 
+/// Each node gets 10 requests/s, and clients wait for 1 s. The node n0 pauses for 4 s.
+#[test]
+fn a_request_that_waits_fails_if_its_time_runs_out_or_the_process_ends() {
+    const PAUSE: &str = "{ kind = 'pause', nodes = 'n0', at = '60s', for = '4s' }";
+    // The fault that follows, and the failed requests.
+    for (fault, expected) in [
+        ("kind = 'hang', at = '64s', for = '0.5s'", 35.0),
+        ("kind = 'hang', at = '64.1s', for = '0.5s'", 30.0),
+        ("kind = 'crash', at = '64s', for = '0.5s'", 45.0),
+        // A member of SWIM needs longer to leave. So its process ends and starts at once, after 63.1 s.
+        ("kind = 'leave', at = '63s', for = '0.1s'", 31.0),
+    ] {
+        let rest = format!("clients.rate = '80/s'\nfaults = [{PAUSE}, {{ nodes = 'n0', {fault} }}]");
+        let found = simulate("kind = 'swim'", &rest).clients().failed_total();
+        assert!((found - expected).abs() < 1e-6, "{fault}: {found}");
+    }
+}
+
 #[test]
 fn a_small_cluster_that_will_grow_does_not_gossip_with_its_future_members() {
     for topology in ["kind = 'gossip', fanout = 1", "kind = 'swim'"] {

@@ -63,7 +63,8 @@ impl NodeTimeline {
                         .not_joined
                         .extend((reason == StopReason::NotJoined).then(|| (period.clone(), ())));
                     timeline.down.push(period.clone(), trouble.cause);
-                    failures.push(period, trouble);
+                    // A process that starts again at once still loses the requests that wait for it.
+                    failures.push(period.start..period.end.max(period.start.just_after()), trouble);
                 }
             }
         }
@@ -97,12 +98,21 @@ impl Trouble {
 
 /// The periods in which attempts fail. An attempt succeeds if the node continues within the timeout, and before `deadline`.
 pub(super) fn failing_attempts(troubles: &Troubles, timeout: Span, deadline: Time) -> Troubles {
-    let next_starts = troubles.iter().skip(1).map(|(next, _)| next.start).chain([Time::NEVER]);
-    let failing = |((period, trouble), next_start): ((Range<Time>, Trouble), Time)| {
-        let continues = trouble.symptom == Symptom::Waiting && period.end < deadline.min(next_start);
-        (if continues { without_last(&period, timeout) } else { period }, trouble)
-    };
-    troubles.iter().zip(next_starts).map(failing).collect()
+    let mut failing: Vec<(Range<Time>, Trouble)> = troubles.iter().collect();
+    // A request goes on waiting if another trouble follows at once. So this goes back in time.
+    let (mut next_start, mut served_at) = (Time::NEVER, Time::NEVER);
+    for (period, trouble) in failing.iter_mut().rev() {
+        served_at = match trouble.symptom {
+            Symptom::Waiting if period.end == next_start => served_at,
+            Symptom::Waiting => period.end,
+            Symptom::Refused | Symptom::Lost => Time::NEVER,
+        };
+        next_start = period.start;
+        if served_at < deadline {
+            period.end = period.end.min(without_last(&(period.start..served_at), timeout).end);
+        }
+    }
+    failing.into_iter().collect()
 }
 
 /// The periods of trouble without a break, each with its first trouble, and whether a crash or a hang is part of it.
