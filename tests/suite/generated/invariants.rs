@@ -3,8 +3,8 @@
 use std::ops::Range;
 
 use hbsim::internals::{
-    Cause, Estimates, MissingCounts, RunControl, RunRecord, Scenario, Status, is_plausible, run_alone,
-    run_in_detail,
+    Authority, Cause, CrashRecord, Estimates, MissingCounts, RunControl, RunRecord, Scenario, Status,
+    is_plausible, run_alone, run_in_detail,
 };
 use hbsim::{Metric, Span, Time};
 
@@ -19,9 +19,10 @@ fn all_invariants_hold() {
 }
 
 /// Duplicates multiplied the requests for a lease without end. And a write may wait for nodes that restart.
+/// Verdicts came after a join or a restart. Requests waited through two troubles in a row, or for a process that ended.
 #[test]
 fn all_invariants_hold_where_they_once_failed() {
-    for seed in [1769, 2068, 2599] {
+    for seed in [1611, 1769, 2068, 2599, 3855, 4806, 6516, 8430, 12_356, 14_802] {
         check_scenario(&Generated::new(seed));
     }
 }
@@ -118,8 +119,14 @@ fn assert_each_false_positive_has_a_wrong_opinion(scenario: &Scenario, run: &Run
                 .iter()
                 .zip(&run.traffic.sent)
                 .any(|(kind, sent)| *kind == "vote" && *sent > 0);
+        // A verdict that needs several opinions can come after the node is back, although each of them was right.
+        let needs_several = scenario.topology_properties().authority != Authority::FirstObserver;
+        let was_seen_and_ended = |crash: &&CrashRecord| crash.first_detected.and(crash.restarted).is_some();
+        let returns =
+            run.outcome.crashes.iter().filter(was_seen_and_ended).count() as u64 + run.restarts().count;
+        let late_verdicts = if needs_several { returns } else { 0 };
         assert!(
-            false_positives <= opinions || has_late_votes && opinions > 0,
+            false_positives <= opinions + late_verdicts || has_late_votes && opinions > 0,
             "{false_positives} false positives, but {opinions} wrong opinions"
         );
     }
