@@ -183,7 +183,11 @@ fn is_too_short(variant: &Variant, timeout: f64) -> bool {
 
 /// They begin at the timeout of the reference, or at the nearest one that fits this topology and the length of a run.
 fn first_timeouts(variant: &Variant, of_reference: f64) -> Vec<f64> {
-    let wanted = of_reference.min(LONGEST_SHARE * variant.settings.current.duration.seconds() / STEP);
+    let current = &variant.settings.current;
+    // SWIM can do without suspicion. No step makes that timeout longer.
+    let of_reference =
+        if of_reference > 0.0 { of_reference } else { current.heartbeat_timing().interval.seconds() };
+    let wanted = of_reference.min(LONGEST_SHARE * current.duration.seconds() / STEP);
     let mut longer = std::iter::successors(Some(wanted), |timeout| Some(timeout * STEP));
     let start = longer.find(|timeout| !is_too_short(variant, *timeout)).unwrap_or(wanted);
     density(variant).first_steps.iter().map(|steps| start * libm::pow(STEP, *steps)).collect()

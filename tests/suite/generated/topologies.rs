@@ -13,6 +13,13 @@ fn plain_runs_repeat_each_row() {
     check(0..20);
 }
 
+/// The search for timeouts began at zero, and never ended.
+#[test]
+fn swim_without_suspicion_can_be_compared() {
+    let generated = Generated::new(106);
+    assert!(generated.text().contains("suspicion_mult = 0") && compare(&generated));
+}
+
 #[test]
 #[ignore = "long: run by .ci/nightly"]
 fn plain_runs_repeat_each_row_in_many_more_scenarios() {
