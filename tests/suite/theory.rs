@@ -42,6 +42,9 @@ fn theory_agrees_in_special_cases() {
         // Heartbeats arrive after their own timeout.
         ["kind = 'centralized'", since_sent, slow, "0", "each"],
         ["kind = 'hierarchical'", since_sent, slow, "0", "each"],
+        // The last probe can be late.
+        ["kind = 'pull', jitter = [-0.4, 0.4]", "kind = 'misses', misses = 3", fast, "0", "each"],
+        ["kind = 'pull', jitter = [-0.4, 0.4]", "kind = 'misses', misses = 1", fast, "0", "each"],
         // Monitors are up longer than members.
         ["kind = 'centralized', watch_monitors = true", timeout, fast, "0.2", "each"],
         // Observers and subjects are down at the same time.

@@ -170,11 +170,26 @@ impl Observer<'_> {
         }
     }
 
+    /// What jitter adds if the wait ends with the failure of a probe, because that probe can be late, too.
+    fn jitter_term(&self) -> MinMeanMax {
+        let has_jitter = self.scenario.topology_model().heartbeat_schedule.jitter.is_some();
+        let misses = self.scenario.detector.kind.implementation().probes_to_miss();
+        let Some(misses) = misses.filter(|_| has_jitter) else { return MinMeanMax::constant(0.0) };
+        // A crash tends to fall into a long gap. So the probe before it tends to be early, and the next one late.
+        let bias = self.gap.mean_age - self.gap.mean / 2.0;
+        let max = self.gap.max - self.gap.mean;
+        match misses {
+            1 => MinMeanMax { min: max, mean: 2.0 * bias, max },
+            _ => MinMeanMax { min: 0.0, mean: bias, max },
+        }
+    }
+
     /// The minimum detection time of a node that was trusted when it crashed.
     pub(super) fn earliest(&self) -> Sum {
         Sum::of(&self.timeout.formula, self.timeout.min)
             .plus("latency", self.latency_term().min)
             .minus(self.gap.name(), self.gap.max)
+            .plus("jitter", self.jitter_term().min)
             .plus("confirmation", self.confirmation)
     }
 
@@ -182,6 +197,7 @@ impl Observer<'_> {
     pub(super) fn latest(&self) -> Sum {
         Sum::of(&self.timeout.formula, self.timeout.max)
             .plus("latency", self.latency_term().max)
+            .plus("jitter", self.jitter_term().max)
             .plus("check interval", self.check_interval)
             .plus("confirmation", self.confirmation)
     }
@@ -230,6 +246,7 @@ impl Observer<'_> {
         Ok(Sum::of(&self.timeout.formula, f64::midpoint(self.timeout.min, self.timeout.max))
             .plus("latency", self.latency_term().mean)
             .minus(age, self.gap.mean_age)
+            .plus("jitter", self.jitter_term().mean)
             .minus("interval × loss / (1 − loss)", self.gap.mean * loss / (1.0 - loss))
             .plus(check, wait)
             .plus("confirmation", self.confirmation))

@@ -88,6 +88,12 @@ fn detection_times_with_jitter() {
         &text(&push("jitter = [-0.25, 0.25]"), timeout, "100ms", ""),
         [1.6, 3.1 - age, 3.1],
     );
+    // One miss waits for the rest of a gap. With more, the last probe is on time on average, but can be late.
+    let pull = "kind = 'pull', interval = '1s', probe_timeout = '0.2s', jitter = [-0.25, 0.25]";
+    for (misses, known) in [(1, [0.2, 0.2 + age, 1.7]), (3, [1.7, 2.7, 3.7])] {
+        let detector = format!("kind = 'misses', misses = {misses}");
+        assert_detection_times(&text(pull, &detector, "0s", ""), known);
+    }
 }
 
 #[test]
