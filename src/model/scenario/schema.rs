@@ -23,6 +23,9 @@ pub(crate) fn scenario_schema() -> String {
     required["if"] = without_detector;
     required["then"] = json!({ "properties": { "detector": false }, "additionalProperties": true });
     required["else"] = json!({ "required": ["detector"], "additionalProperties": true });
+    // An empty table stands for no clients.
+    let with_clients = required["properties"]["clients"].take();
+    required["properties"]["clients"] = json!({ "anyOf": [with_clients, { "maxProperties": 0 }] });
     let mut definitions = definitions(&declaration);
     definitions.insert("scenario.required".to_owned(), required);
     definitions.insert("sweep".to_owned(), sweep());
