@@ -44,7 +44,9 @@ fn the_estimate_matches_the_real_cost_for_all_built_in_scenarios() {
         let estimate = RunCost::of(&scenario);
         let run = simulate(&scenario);
         let messages = run.traffic.sent.iter().sum::<u64>() as f64 / estimate.messages;
-        let events = run.events as f64 / estimate.events;
+        // The steps of backlogs cost as much as events, but the engine does not count them.
+        let steps = scenario.clients.map_or(0.0, |clients| clients.backlog_steps(scenario.duration));
+        let events = run.events as f64 / (estimate.events - f64::from(scenario.cluster().members) * steps);
         // Crashed nodes send nothing, and not every heartbeat needs a check. Unnecessary elections come on top.
         assert!((0.4..=1.02).contains(&messages), "{}: {messages} of the messages", built_in.path);
         assert!((0.35..=1.05).contains(&events), "{}: {events} of the events", built_in.path);
