@@ -21,7 +21,7 @@ NODES, MONTH = 60, 30 * 86400
 PING_INTERVAL, LATENCY = 1.014, 0.0004
 PHASES = 100
 # The intervals that hbsim tries for the scenario, and the share of the detection goal that it leaves unused.
-INTERVALS, MARGIN = (5, 2.5, 1, 0.5, 0.25, 0.1), 0.05
+INTERVALS, MARGIN = (5, 2.5, 1, 0.5, 0.25, 0.1), 0.2
 # hbsim shows no lower rate per month.
 NEGLIGIBLE = 0.001
 
