@@ -245,7 +245,7 @@ fn shared_traffic_gives_the_same_results_for_the_built_in_and_rich_scenarios() {
         if let Some(first) = scenarios.first()
             && !first.topology_properties().reacts_to_verdicts
         {
-            match restarts_nodes(first) {
+            match verdicts_change_the_run(first) {
                 true => assert!(!first.shares_traffic_with(first), "{name}"),
                 false => by_topology.entry(first.topology.kind()).or_default().compare(name, scenarios),
             }
@@ -258,11 +258,14 @@ fn shared_traffic_gives_the_same_results_for_the_built_in_and_rich_scenarios() {
     }
 }
 
-/// Whether a verdict restarts or fences a node, which then sends other messages.
-fn restarts_nodes(scenario: &Scenario) -> bool {
+/// Whether a verdict restarts or fences a node, which then sends other messages, or moves requests behind which probes wait.
+fn verdicts_change_the_run(scenario: &Scenario) -> bool {
     let keys: toml::Table =
         scenario.to_resolved_toml().expect("it can be written").parse().expect("it is TOML");
-    keys.get("actions").is_some_and(|actions| actions.get("restart").or(actions.get("fence")).is_some())
+    let has = |table: &str, key: &str| keys.get(table).is_some_and(|table| table.get(key).is_some());
+    let probes_wait =
+        has("clients", "backlog") && scenario.topology_properties().application_message.is_some();
+    has("actions", "restart") || has("actions", "fence") || probes_wait
 }
 
 #[test]
