@@ -330,7 +330,9 @@ impl Topology for Hierarchical {
 
     fn begin_without(&self, node: &mut Node, context: &mut impl Context<Self>, member: NodeId) {
         match node {
-            Node::Global(global) if context.now() == Time::ZERO => global.begin_without(self, context, member),
+            Node::Global(global) if context.now() == Time::ZERO => {
+                global.begin_without(self, context, member)
+            }
             _ => context.subject_left(member, Time::ZERO),
         }
     }
