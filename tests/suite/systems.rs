@@ -148,13 +148,13 @@ const NETWORKS: &[Row] = &[
     ("haproxy", &["faults.0.connections=time-out"], 40, Cluster, Bounds(10.0, 11.0, 12.0)),
     ("haproxy", &["fastinter=500"], 40, Cluster, Bounds(1.0, 2.0, 3.0)),
     ("haproxy-http", &[], 40, Cluster, Bounds(4.0, 5.0, 6.0)),
-    // A connection fails after inter, and a reply after the timeout of the check.
+    // A connection fails after inter, and a reply after the timeout of the check. A rare crash between the two takes 5 + 2 × 4 s.
     (
         "haproxy-http",
         &["timeout check=5s", "faults.0.connections=time-out"],
         40,
         Cluster,
-        Bounds(10.0, 11.0, 12.0),
+        Bounds(10.0, 11.0, 13.0),
     ),
     (
         "haproxy-http",
