@@ -42,6 +42,9 @@ pub(crate) struct Network<'a> {
     pub required_channels: u32,
     /// How nodes use their TCP connections.
     pub connections: ConnectionPolicy,
+    /// The share of the messages that never enter their TCP connection. Unlike lost packets, they are not sent again, and
+    /// hold up no others. Only fault sampling sets it, for gossip, which has no fast path.
+    pub omitted_before_tcp: f64,
 }
 
 /// How a link treats messages.
@@ -139,6 +142,7 @@ impl<'a> Network<'a> {
             channels: Vec::new(),
             required_channels: 1,
             connections: ConnectionPolicy::KERNEL,
+            omitted_before_tcp: 0.0,
         }
     }
 

@@ -247,6 +247,24 @@ fn a_first_level_without_false_positives_does_not_end_an_extrapolation() {
     }
 }
 
+/// Now and then nobody chooses a node for eleven rounds. Plain runs count 243 false positives in 16.7 days.
+#[test]
+fn gossip_that_misses_a_node_by_chance_counts_over_tcp_too() {
+    const COUNTED_PER_S: f64 = 243.0 / (16.7 * 86_400.0);
+    for seed in 2..=4 {
+        let text = format!(
+            "seed = {seed}\ncluster.nodes = 5\nconditions = 'zone'\nnetwork.transport = 'tcp'\n\
+             topology = {{ kind = 'gossip', interval = '500ms', fanout = 1, seeds = 2, avoid = 'nobody', jitter = [-0.1, 0.2] }}\n\
+             detector = {{ kind = 'timeout', timeout = '4500ms' }}\nverdict.confirm_after = '1s'"
+        );
+        let scenario =
+            Scenario::read(&Document::parse("test", &text).expect(&text), Path::new("")).expect(&text);
+        let rates = sample_together(&[&scenario], Metric::FalsePositives, &RunControl::default())
+            .expect("nothing stops it");
+        assert!((0.5..2.0).contains(&(rates[0].per_s.value / COUNTED_PER_S)), "seed {seed}: {:?}", rates[0]);
+    }
+}
+
 /// Every 10 minutes, 8 nodes pause for longer than the timeout. The time between faults has false positives, too.
 #[test]
 fn a_fault_that_returns_at_fixed_times_counts_as_often_as_it_occurs() {

@@ -8,7 +8,7 @@
 use std::sync::Arc;
 
 use crate::base::units::time::{Span, Time};
-use crate::engine::network::{BurstLoss, LinkModel, Network, Sampler};
+use crate::engine::network::{BurstLoss, LinkModel, Network, Sampler, Transport};
 use crate::engine::protocol::{Degradation, FaultEffect, FaultEvent, Latency};
 use crate::engine::rng::Random;
 use crate::model::scenario::Scenario;
@@ -49,7 +49,10 @@ impl BadLuck {
     pub(super) fn in_network<'a>(&'a self, mut network: Network<'a>) -> Network<'a> {
         // A round misses a node with a probability of about exp(-fanout). Keeping this share of the messages raises that, too.
         let kept = if self.has_random_partners { self.power } else { 1.0 };
+        // TCP would send a lost message again, and stall. That is nothing like a partner that was not chosen.
+        network.omitted_before_tcp = 1.0 - kept;
         for (link, latency) in network.link_models().zip(&self.latencies) {
+            let kept = if link.transport == Transport::Udp { kept } else { 1.0 };
             let loss = 1.0 - kept * (1.0 - self.raised(link.loss));
             *link = LinkModel {
                 latency,

@@ -28,6 +28,7 @@ pub(crate) struct NetworkState<'a> {
 /// Features that most networks do not use.
 struct NetworkExtras {
     duplicate: RandomSource,
+    omission: RandomSource,
     overrides: LinkOverrides,
     burst_states: BurstStates,
     degradations: Degradations,
@@ -51,6 +52,7 @@ impl<'a> NetworkState<'a> {
     pub(crate) fn new(network: &'a Network<'a>, streams: RandomStreams) -> NetworkState<'a> {
         let extras = NetworkExtras {
             duplicate: streams.of(RandomPurpose::Duplicate),
+            omission: streams.of(RandomPurpose::Omission),
             overrides: LinkOverrides::new(&network.overrides),
             burst_states: BurstStates::new(streams),
             degradations: Degradations::default(),
@@ -116,6 +118,12 @@ impl<'a> NetworkState<'a> {
             return Delivery::ArrivesTwice(latency, quality.latency(link_model.latency.sample(&mut random)));
         }
         Delivery::Arrives(latency)
+    }
+
+    /// Whether a message never enters its TCP connection: see [`Network::omitted_before_tcp`].
+    pub(crate) fn omits(&self, link: Link, message_key: MessageKey) -> bool {
+        let share = self.network.omitted_before_tcp;
+        share > 0.0 && self.extras.omission.at(link.stream_id(), message_key.stream_index()).chance(share)
     }
 
     /// Whether the acknowledgement of a packet that arrives is lost. One random number decides both losses, so that the

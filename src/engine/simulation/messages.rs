@@ -67,7 +67,11 @@ impl<T: Topology, D: Detector> SimulationState<'_, T, D> {
             self.add_payload_reference(&in_flight);
             let [from, to] = self.sender_and_receiver(&in_flight);
             if self.transit.network.transport([from, to], channel) != Transport::Udp {
-                self.send_by_tcp(channel, in_flight, position);
+                if self.transit.network.omits(link, message_key) {
+                    self.lose_in_network(in_flight);
+                } else {
+                    self.send_by_tcp(channel, in_flight, position);
+                }
                 continue;
             }
             if self.partitions().blocks(from, to) {
