@@ -37,6 +37,27 @@ fn the_detection_time_of_tune_is_that_of_plain_runs_with_the_faults_that_last() 
     }
 }
 
+/// While half of the nodes are away, the alarm lets no verdict through.
+#[test]
+fn the_detection_time_of_tune_includes_the_wait_for_an_alarm_that_leaves_raise() {
+    let scenario = format!(
+        "replications = 400\ncluster.nodes = 8\n{MONITOR}\nverdict.limit.alarm = 0.5\n\
+        faults = [{{ kind = 'crash', nodes = 'n0', at = {{ between = ['2m', '4m'] }} }},\n\
+        {{ kind = 'leave', nodes = 'n1..n4', every = '1m', for = '30s' }}]"
+    );
+    assert_same_detection_time(&scenario, "-", "");
+}
+
+/// In the long term, the timeout is 2.56 s + 2 s, and the last heartbeat can be 2 s old. After 100 heartbeats, the first estimate
+/// still adds about 3 s.
+#[test]
+fn a_node_survives_no_more_than_when_phi_has_forgotten_its_first_estimate() {
+    let scenario = "cluster.nodes = 4\ntopology = { kind = 'centralized', interval = '2s' }\n\
+        detector = { kind = 'phi', first_estimate = '6s', acceptable_pause = '2s' }";
+    let survived = number(&json(scenario, &format!("tune - --in {QUIET}"))["current"]["survives_pause_s"]);
+    assert!((1.0..=2.56).contains(&survived), "{survived} s");
+}
+
 /// The tail of this latency makes the timeout grow for minutes. A node that restarts begins again with 2 s.
 #[test]
 fn the_detection_time_of_tune_is_that_of_observers_that_have_finished_learning() {

@@ -61,17 +61,28 @@ struct Rounds {
 }
 
 /// The scenario's own faults that never end or that recur, for a run of any length. Failures of members are replaced by
-/// the experiment, and faults that occur once are left out.
+/// the experiment, and faults that occur once are left out. Nodes that have left can raise the alarm of a limit, so then
+/// repeated leaves stay.
 pub(super) fn lasting_faults(scenario: &Scenario) -> Vec<FaultConfig> {
     let cluster = scenario.cluster();
     let lasting = |fault: &FaultConfig| {
         let is_replaced = fault.stops_nodes() && !fault.implementation().affects_observers(&cluster);
+        let holds_up_verdicts = is_repeated_leave(fault) && limits_verdicts(scenario);
         let recurs = matches!(fault, FaultConfig::Replay(_)) || fault.long_term_rate(&cluster).is_some();
         fault
             .as_permanent(scenario.warmup..scenario.duration)
-            .or_else(|| (recurs && !is_replaced).then(|| fault.clone()))
+            .or_else(|| (recurs && !is_replaced || holds_up_verdicts).then(|| fault.clone()))
     };
     scenario.own_faults().iter().filter(|fault| !scenario.has_no_effect(fault)).filter_map(lasting).collect()
+}
+
+fn is_repeated_leave(fault: &FaultConfig) -> bool {
+    let repeats = fault.failure_timing().is_some_and(|timing| timing.period().is_some());
+    matches!(fault, FaultConfig::Leave(_)) && fault.starts_nodes() && repeats
+}
+
+fn limits_verdicts(scenario: &Scenario) -> bool {
+    scenario.verdict.policy.is_some_and(|policy| policy.limit.is_some())
 }
 
 impl FailureExperiment {
@@ -136,7 +147,7 @@ impl FailureExperiment {
             // Peers watch each other.
             DetectionModel::Observers { .. } if cluster.monitors == 0 => one_by_one,
             // A limit for the verdicts would let crashes wait for each other.
-            _ if scenario.verdict.policy.is_some_and(|policy| policy.limit.is_some()) => one_by_one,
+            _ if limits_verdicts(scenario) => one_by_one,
             detection => {
                 let are_independent = cluster.non_members() > 0 && properties.capacity.is_none();
                 let share = if are_independent { ONE_IN_IF_INDEPENDENT } else { ONE_IN };

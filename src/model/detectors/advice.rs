@@ -4,6 +4,9 @@ use super::{DynDetector, SilenceBeforeSuspicion, SteadyHeartbeats};
 use crate::base::units::numbers::exact_seconds;
 use crate::base::units::time::Span;
 
+/// From this many heartbeats, a standard deviation is known within a tenth.
+pub(super) const HEARTBEATS_TO_LEARN: u64 = 100;
+
 /// How to make a detector wait longer, or detect crashes sooner, and what can be predicted about it.
 pub(crate) trait Advice: DynDetector {
     /// The setting that would have kept a node trusted for `extra` longer than `silence_timeout`. `interval`
@@ -60,9 +63,7 @@ pub(crate) trait Advice: DynDetector {
 
     /// How long it takes until its timeout has settled, if it learns.
     fn time_to_learn(&self, interval: Span) -> Span {
-        /// From this many heartbeats, a standard deviation is known within a tenth.
-        const HEARTBEATS: u64 = 100;
-        interval.times(HEARTBEATS)
+        interval.times(HEARTBEATS_TO_LEARN)
     }
 
     /// How many probes must be unanswered before its time starts. `None` if that starts with the last heartbeat.

@@ -19,6 +19,7 @@ mod tests;
 
 use serde::{Deserialize, Serialize};
 
+use super::advice::HEARTBEATS_TO_LEARN;
 use super::arrival_estimate::nanos_of;
 use super::window::{Window, value_of};
 use super::{
@@ -207,6 +208,17 @@ impl Advice for Phi {
 
     fn learns(&self) -> bool {
         true
+    }
+
+    /// A first estimate that is far off widens the standard deviation until it has left the window.
+    fn time_to_learn(&self, interval: Span) -> Span {
+        /// The usual window. A larger one would take too long to simulate.
+        const MAX_HEARTBEATS: u64 = 1000;
+        let [shorter, longer] = self.initial_intervals();
+        let is_far_off =
+            self.distribution.has_deviation() && !(shorter..=longer).contains(&value_of(interval));
+        let to_forget = if is_far_off { self.window.into() } else { 0 };
+        interval.times(to_forget.clamp(HEARTBEATS_TO_LEARN, MAX_HEARTBEATS))
     }
 
     fn starts_with_other_interval(&self, interval: Span) -> bool {

@@ -366,7 +366,9 @@ impl Generated {
         // The warm-up lets a detector learn. `percentile` changes its timeout only every five minutes.
         let detector = self.table.get("detector");
         let has_default = |key| detector.is_some_and(|detector| detector.get(key).is_none());
-        let is_slow = self.text().contains("percentile") && (has_default("hold") || has_default("window"));
+        // `phi` remembers its first estimate for a thousand heartbeats.
+        let is_slow = self.text().contains("percentile") && (has_default("hold") || has_default("window"))
+            || self.text().contains("first_estimate") && has_default("window");
         let (warmup, duration) = if is_slow { ("25m", "1h") } else { ("150s", "20m") };
         let keys =
             format!("seed = {}\nwarmup = '{warmup}'\nduration = '{duration}'", self.seed() + OTHER_SEEDS);
